@@ -16,7 +16,7 @@ import { ruleFindings } from '../../config/lint-findings.ts'
 import type { Draft } from '../draft.ts'
 import { isCause } from '../finding-roles.ts'
 import { type Bundle, copyOf, type MemberFile, memberDirectory } from './bundle.ts'
-import { isSecretKey } from './redact.ts'
+import { isSecretKey } from './known-secrets.ts'
 import type { CollectedMember } from './result.ts'
 
 export interface BundleLint {

@@ -1,24 +1,13 @@
-/*
- * Fetches a member's logs: files and the journal with templates/exec/logs.sh, and a container's output from outside.
- * The script prints these sections:
- *
- *   file LIMIT MODIFIED PATH, journal LIMIT UNIT    the last LIMIT bytes follow
- *   denied PATH, packed PATH, omitted PATH          a file that was not read
- *   empty UNIT, closed DIRECTORY                    a journal without visible entries; a directory that cannot be listed
- *   access UID MODE MODIFIED FREE_KIB PATH          a file that a server would append to
- *   exists SOURCE                                   a log that has content, perhaps only from before the period
- */
+/* Fetches a member's logs: files and journals on its host, and a container's output from outside. */
 
-import { posix } from 'node:path'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { containerLogs } from '../../../net/platform/container-logs.ts'
 import { capture, type Limits } from '../../../net/remote/capture.ts'
-import type { Section } from '../../../net/remote/frame.ts'
-import { lastLines } from '../../../net/remote/run.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
-import { cutOffProblem, deniedProblem, outputKind, readProblem } from './failures.ts'
+import { cutOffProblem, outputKind } from './failures.ts'
+import { hiddenSource, logOf, rawLog, readErrors, skippedFile } from './log-sections.ts'
 import { certainSources, logSources, NOT_SERVER_LOGS } from './log-sources.ts'
 import { ownRecords } from './own-records.ts'
 import type { CollectionProblem } from './problems.ts'
@@ -57,23 +46,11 @@ export const NO_LOGS: RawLogs = { logs: [], problems: [], isFound: false }
 
 /** The limit for the whole output of the script, in multiples of the limit for one log. */
 const OUTPUT_LIMIT_FACTOR = 6
-/** LIMIT, then MODIFIED for a file, then PATH or UNIT. */
-const LOG_HEADER = /^(\d+) (?:(\d{1,11}) )?(.*)/
 const CONTAINER = 'container'
-/** The search includes home directories, which are rarely readable and rarely contain the logs. */
-const HOME = /^\/(?:root|home\/[^/]+)$/
 /** The default log file name. An empty or old file has no content by which it could be recognized. */
 const STOCK_NAME = /\/zookeeper(?:-[^/]+-server-[^/]+)?\.log$/
 /** A pod that never restarted has no previous log. The error of `exec` explains a container that has never run. */
 const NO_CONTAINER = /not found|no such container|is waiting to start|does not have a host assigned/i
-/** journalctl prints the second message if no unit matches a pattern. */
-export const NO_JOURNAL = /No journal files were found|filter for units: No data available/
-export const JOURNAL_DENIED = /insufficient permissions|not seeing messages from other users|permission denied/i
-export const UNREAD: Readonly<Record<string, (path: string) => CollectionProblem>> = {
-  denied: deniedProblem,
-  packed: (path) => ({ kind: 'other', message: `cannot read ${path}: the member has no program to decompress it` }),
-  omitted: (path) => ({ kind: 'log-limit', message: `${path} and older logs were not read: the limit is 40 files` }),
-}
 
 /** `survey` is undefined if `exec` failed, as it does for a container that is not running. */
 export async function readLogs(
@@ -135,11 +112,7 @@ async function readContainerLog(
 async function readOnHost(server: TargetServer, survey: Survey, request: LogRequest): Promise<RawLogs> {
   const sources = sourcesOnHost(server, survey)
   if (sources.length === 0) return NO_LOGS
-  const since = Math.max(0, Math.floor((request.sinceMs + (survey.clock?.minMs ?? 0)) / 1000))
-  const includesLatestLog = survey.state === 'running' ? 'no' : 'yes'
-  const args = [String(since), includesLatestLog, String(request.logBytes), NOT_SERVER_LOGS, ...sources]
-  const options = { ...request, args, maxBytes: OUTPUT_LIMIT_FACTOR * request.logBytes, name: 'exec' }
-  const { sections, failure } = await runScript(server, packagedScript('logs'), options)
+  const { sections, failure } = await runLogsScript(server, survey, sources, request)
 
   // A source that was only guessed may be shared with other programs, whose records are removed.
   const serverSources = certainSources(survey)
@@ -153,9 +126,7 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   const isServerLog = (path: string): boolean =>
     wasRead(path) ? logs.some(({ source }) => source === path) : serverSources.has(path) || STOCK_NAME.test(path)
 
-  const skippedFiles = sections.flatMap(({ kind, detail }) =>
-    Object.hasOwn(UNREAD, kind) ? UNREAD[kind]!(detail) : [],
-  )
+  const skippedFiles = sections.flatMap(skippedFile)
   const readFailures = sections.flatMap(readErrors)
   const scriptFailures = failure === undefined ? [] : [cutOffProblem(failure)]
   const hasUnreadLog = sections.some(({ kind, detail }) => kind === 'exists' && !wasRead(detail))
@@ -167,31 +138,16 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   }
 }
 
-/** Explains why a source that appears empty may have content. */
-function hiddenSource({ kind, detail, error = '' }: Section): readonly CollectionProblem[] {
-  if (kind === 'closed') return HOME.test(detail) ? [] : [deniedProblem(detail)]
-  if (kind !== 'empty' || error === '') return []
-  const source = `the journal of ${detail}`
-  if (JOURNAL_DENIED.test(error)) return [deniedProblem(source)]
-  return NO_JOURNAL.test(error) ? [] : [readProblem(source, lastLines(error))]
-}
-
-function readErrors(section: Section): readonly CollectionProblem[] {
-  const { error } = section
-  if (!error) return []
-  return logOf(section).map(({ source }) => readProblem(`all of ${source}`, lastLines(error)))
-}
-
-function logOf({ kind, detail, body }: Section): readonly RawLog[] {
-  const [, limit, modified, path] = LOG_HEADER.exec(detail) ?? []
-  if (path === undefined) return []
-  if (kind === 'journal') return [rawLog(`journalctl -u ${path}`, 'journal.log', body, Number(limit), undefined)]
-  const name = posix.basename(path).replace(/\.(?:gz|bz2|xz|zst|zip)$/, '')
-  return kind === 'file' ? [rawLog(path, name, body, Number(limit), 1000 * Number(modified))] : []
-}
-
-/** The first line of a truncated log is dropped: without its start, a password in it would not be recognized. */
-function rawLog(source: string, name: string, text: string, limit: number, modifiedMs: number | undefined): RawLog {
-  const isTruncated = text.length >= limit
-  return { source, name, text: isTruncated ? text.replace(/^[^\n]*\n?/, '') : text, isTruncated, modifiedMs }
+function runLogsScript(
+  server: TargetServer,
+  survey: Survey,
+  sources: readonly string[],
+  request: LogRequest,
+): ReturnType<typeof runScript> {
+  const sinceOnMemberMs = request.sinceMs + (survey.clock?.minMs ?? 0)
+  const sinceSeconds = Math.max(0, Math.floor(sinceOnMemberMs / 1000))
+  const includesLatestLog = survey.state === 'running' ? 'no' : 'yes'
+  const args = [String(sinceSeconds), includesLatestLog, String(request.logBytes), NOT_SERVER_LOGS, ...sources]
+  const options = { ...request, args, maxBytes: OUTPUT_LIMIT_FACTOR * request.logBytes, name: 'exec' }
+  return runScript(server, packagedScript('logs'), options)
 }

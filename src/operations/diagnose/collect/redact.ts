@@ -1,11 +1,9 @@
 /* Removes secrets and znode data from the collected diagnostics. Line numbers are preserved. */
 
-import { isPublicProperty, isPublicSetting, REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
-import { lastEntries, parseProperties, splitEntry } from '../../../config/java/properties.ts'
-import { systemProperties } from '../../../ensemble/survey/flags.ts'
+import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
 import { SECRET_PARAMETER, SECRET_WORD, SUSPECT_NAME } from '../../../support/secrets.ts'
+import { MIN_KNOWN_LENGTH } from './known-secrets.ts'
 
-const SUSPECT_KEY = new RegExp(`${SUSPECT_NAME}$`, 'i')
 /** A value in escaped quotes (as inside a JSON string), in double quotes or in single quotes. */
 const QUOTED = String.raw`\\"[^"]*"|"(?:[^"\\]|\\.)*"|'[^']*'`
 /** Kafka's layout ends each message with the logger's name in parentheses. */
@@ -54,12 +52,6 @@ const SUSPECT = new RegExp(
   String.raw`${SECRET_WORD}|-[DX]|agent|curl |sig(?:nature)?=|user_|://|auth|\w=(?![\w=])|[+/]=|expected \[|#[0-9a-f]|request buffer|0x[0-9a-f]{17}|data ?[=:] ?\[|TLS record|\|[0-9a-f]{8}\|`,
   'i',
 )
-/** A shorter value would also match ordinary words and numbers in the log. */
-const MIN_KNOWN_LENGTH = 6
-
-export function isSecretKey(key: string): boolean {
-  return SUSPECT_KEY.test(key)
-}
 
 /** `secrets` holds the strings returned by `knownSecrets`. */
 export function redactLog(text: string, secrets: readonly string[]): string {
@@ -85,78 +77,10 @@ function redactLine(line: string): string {
 }
 
 /** Redacts the secrets that can be recognized by pattern. */
-function redactPatterns(line: string): string {
+export function redactPatterns(line: string): string {
   return REPLACEMENTS.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), line)
-}
-
-/** Comments are blanked, because no rule could recognize a password in their prose. */
-export function redactProperties(text: string): string {
-  // The kind of the entry that the previous line has left unfinished, if any.
-  let continuedKind: 'secret' | 'plain' | undefined
-  const redact = (line: string): string => {
-    const start = line.search(/[^ \t\f]|$/)
-    if (continuedKind === undefined && /[#!]/.test(line[start] ?? '')) return '#'
-    const { keyEnd, valueStart } = splitEntry(line.slice(start))
-    const key = line.slice(start, start + keyEnd)
-    const kindOfKey = isPublicSetting(key) ? 'plain' : 'secret'
-    const kind = continuedKind ?? kindOfKey
-    const redactedLine = continuedKind === undefined ? withoutValue(line, start + valueStart) : ''
-    continuedKind = continuesOnNextLine(line) ? kind : undefined
-    return kind === 'secret' ? redactedLine : redactPatterns(line)
-  }
-  return text.replace(/([^\r\n]*)(\r\n|\r|\n|$)/g, (_, line: string, end: string) => `${redact(line)}${end}`)
-}
-
-/**
- * Replaces the value of an entry. A line with only a key loses its continuation mark, because the next line is
- * blanked.
- */
-function withoutValue(line: string, valueStart: number): string {
-  const name = line.slice(0, valueStart)
-  return name === line ? name.replace(/\\$/, '') : `${name}${REDACTED}`
-}
-
-function continuesOnNextLine(line: string): boolean {
-  const trailingBackslashes = line.length - line.replace(/\\+$/, '').length
-  return trailingBackslashes % 2 === 1
 }
 
 export function redactFlag(flag: string): string {
   return redactPatterns(redactJvmFlag(flag))
-}
-
-/**
- * Returns the strings to redact from logs, with one character per byte: each password, and `name=value` for every other
- * non-public value. On its own, such a value may be a host name or a path that the diagnosis needs.
- */
-export function knownSecrets(
-  config: string,
-  flags: readonly string[],
-  variables: ReadonlyMap<string, string>,
-): string[] {
-  const settings = [...lastEntries(parseProperties(Buffer.from(config, 'latin1')))].map(
-    ([key, { value }]) => [key, value.trim()] as const,
-  )
-  const values = [...settings, ...systemProperties(flags), ...variables].flatMap(([key, value]) => {
-    if (isPublicProperty(key) || value.length < MIN_KNOWN_LENGTH) return []
-    return isSecretKey(key) ? [value] : [`${key}=${value}`, `zookeeper.${key}=${value}`]
-  })
-  return [...new Set(values.flatMap((value) => [value, Buffer.from(value).toString('latin1')]))]
-}
-
-/** Extracts passwords from an inventory command, because the program may echo them in error messages. */
-export function commandSecrets(command: string): readonly string[] {
-  const words = command.split(/[\s"']+/)
-  return words.flatMap((word, i) => {
-    const [, name = '', value] = /^([^=]*)=(.*)/s.exec(word) ?? []
-    if (value !== undefined && isSecretKey(name)) return value
-    return isPasswordFlag(words[i - 1] ?? '', words[i - 2] ?? '') ? word : []
-  })
-}
-
-/** Whether the word after `flag` is a password, as in "--password x" and "sshpass -p x", but not in "ssh -p 22". */
-function isPasswordFlag(flag: string, wordBeforeFlag: string): boolean {
-  if (flag === '-p') return wordBeforeFlag.endsWith('sshpass')
-  const isFlagWithoutValue = flag.startsWith('-') && !flag.includes('=')
-  return isFlagWithoutValue && isSecretKey(flag)
 }

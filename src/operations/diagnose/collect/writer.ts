@@ -7,7 +7,8 @@ import { bigintAsHex } from '../../../support/bigint.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import type { Manifest } from './bundle.ts'
-import { redactFlag, redactLog, redactProperties } from './redact.ts'
+import { redactFlag, redactLog } from './redact.ts'
+import { redactProperties } from './redact-properties.ts'
 
 /** All `text` arguments have one character per byte (Latin-1). */
 export interface BundleWriter {

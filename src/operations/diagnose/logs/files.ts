@@ -7,22 +7,10 @@ import type { Executor } from '../../../net/remote/command.ts'
 import { outputStream } from '../../../net/remote/output-stream.ts'
 import { lastLines } from '../../../net/remote/run.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
-import { parseLine } from '../../../serverlog/layout.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { getOrInsert, groupBy } from '../../../support/group.ts'
-import { NOT_SERVER_LOGS } from '../collect/log-sources.ts'
-import { UNREAD } from '../collect/read-logs.ts'
+import { type LogFile, listFiles, logNameOf, oldestFirst, withoutCopies } from './file-listing.ts'
 import { LineBuffer, type LogSource, type Window } from './source.ts'
-
-interface LogFile {
-  readonly path: string
-  readonly isCompressed: boolean
-  /** The offset at which the text ends. It is unknown for a compressed file, where Infinity stands for the end. */
-  readonly endOffset: number
-  readonly modifiedMs: number
-  /** The first bytes, in hexadecimal. */
-  readonly head: string
-}
 
 /** How far the file that starts with `head` has been read. `lines` holds its incomplete last line. */
 interface Position {
@@ -44,13 +32,6 @@ export interface FileOptions {
   readonly onProblem: (text: string) => void
 }
 
-const COMPRESSED = /\.(gz|bz2|xz|zst|zip)$/
-/** As in zookeeper-2026-01-02.log. */
-const DATE_BEFORE_EXTENSION = /[._-]20\d\d[\d._-]*(?=\.(log|out)[^/]*$)/
-/** As in zookeeper.log.1 and messages-20260102. */
-const ROTATION_SUFFIX = /(?<=\.(log|out|err))[._-][^/]*$|[._-]\d[\d._-]*$/
-/** The size, the modification time in seconds, "x" with the first bytes, and the path. */
-const FILE_HEADER = /^(\d+) (\d+) x(\w*) (.*)/
 /** The exit code of the script if a file was rotated after it was listed. */
 const ROTATED = 9
 const MAX_ATTEMPTS = 5
@@ -59,11 +40,6 @@ const TYPICAL_LINE_BYTES = 256
 const ASSUMED_UNCOMPRESSED_BYTES = 1 << 20
 /** A later listing covers the files that were written this long before the previous one, or since. */
 const RECENT_SECONDS = 60
-
-/** The name that a log and all its rotations have in common. */
-export function logNameOf(path: string): string {
-  return path.replace(COMPRESSED, '').replace(DATE_BEFORE_EXTENSION, '').replace(ROTATION_SUFFIX, '')
-}
 
 /** Returns a function that lists the files again, and gives one source for each log. It throws `ZkopsError`. */
 export function fileSources(options: FileOptions): () => Promise<readonly LogSource[]> {
@@ -79,55 +55,6 @@ export function fileSources(options: FileOptions): () => Promise<readonly LogSou
     return [...logs.values()]
   }
   return async () => (options.patterns.length === 0 ? [] : refresh(Math.max(0, listedAtSeconds - RECENT_SECONDS)))
-}
-
-/** The files are sorted oldest first. */
-async function listFiles(
-  { executor, patterns, signal, onProblem }: FileOptions,
-  sinceSeconds: number,
-): Promise<{ nowSeconds: number; files: LogFile[] }> {
-  const args = ['list', String(sinceSeconds), NOT_SERVER_LOGS, ...patterns]
-  const { sections, failure } = await runScript(executor, packagedScript('log-stream'), { signal, args, name: 'exec' })
-  if (failure !== undefined) throw failure
-
-  const files: LogFile[] = []
-  for (const { kind, detail } of sections) {
-    if (Object.hasOwn(UNREAD, kind)) onProblem(UNREAD[kind]!(detail).message)
-    const file = kind === 'file' ? parseFileHeader(detail) : undefined
-    if (file !== undefined) files.push(file)
-  }
-  // The script prints the member's time, and then the files, newest first.
-  return { nowSeconds: Number(sections[0]?.detail), files: files.reverse() }
-}
-
-function parseFileHeader(header: string): LogFile | undefined {
-  const [, bytes, modifiedSeconds, head = '', path] = FILE_HEADER.exec(header) ?? []
-  if (path === undefined) return undefined
-  const isCompressed = COMPRESSED.test(path)
-  const endOffset = isCompressed ? Number.POSITIVE_INFINITY : Number(bytes)
-  return { path, head, isCompressed, endOffset, modifiedMs: 1000 * Number(modifiedSeconds) }
-}
-
-/** Copying or compressing a rotation can change its modification time, so its first timestamp decides if there is one. */
-function oldestFirst(files: readonly LogFile[]): readonly LogFile[] {
-  const startOf = ({ path, head, modifiedMs }: LogFile): number => {
-    const isCurrentFile = logNameOf(path) === path
-    if (isCurrentFile) return Number.MAX_SAFE_INTEGER
-    const lines = Buffer.from(head, 'hex').toString('latin1').split('\n')
-    const clocks = lines.map((line) => parseLine(line, () => new Date(modifiedMs).getUTCFullYear()).clock)
-    return clocks.find((clock) => !Number.isNaN(clock)) ?? modifiedMs
-  }
-  return files.toSorted((a, b) => startOf(a) - startOf(b))
-}
-
-/** While a file is being copied or compressed, it exists twice. The original is the longest uncompressed one. */
-function withoutCopies(files: readonly LogFile[]): LogFile[] {
-  const plainSize = (file: LogFile): number => (file.isCompressed ? 0 : file.endOffset)
-  const nonEmptyFiles = files.filter(({ head }) => head !== '')
-  const copiesByHead = groupBy(nonEmptyFiles, ({ head }) => head)
-  return [...copiesByHead.values()].map((copies) =>
-    copies.reduce((best, other) => (plainSize(other) > plainSize(best) ? other : best)),
-  )
 }
 
 class RotatedLog implements LogSource {

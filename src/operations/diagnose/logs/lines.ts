@@ -1,4 +1,4 @@
-/* Gives each line of a log its time and level, and merges logs by time. */
+/* Gives each line of a log its time and level. */
 
 import { utf8 } from '../../../net/remote/frame.ts'
 import { isContinuation, type LogLine, parseLine, startsRecord } from '../../../serverlog/layout.ts'
@@ -44,24 +44,30 @@ const FAILURE = /Error\b|Exception\b|fatal error|\bFAIL|\b[Ff]ailed\b/
 /** A time zone changes its offset only at a quarter of an hour, so one lookup serves for 15 minutes. */
 const ZONE_STEP_MS = 900_000
 
-/** Returns a function that redacts and parses the consecutive parts of a log. */
-export function lineParser(source: LogSource, { member, zone, secrets }: LineContext): (text: string) => ServerLine[] {
-  const year = new Date().getUTCFullYear()
-  const yearOf = (): number => year
-  const ownPrograms = new Set<string>()
-  let previousLine: LogLine | undefined
-  let timeMs: number | undefined
-  let level: Level = 'info'
-
+/** Returns a function that converts a line's `clock`, the local time that it shows, to an instant. */
+function timeConverter(zone: TimeZone): (line: LogLine) => number {
   // Looking a named zone up takes far longer than parsing a line.
   let offsetCache = { step: Number.NaN, offset: 0 }
-  const timeOf = ({ clock, offset }: LogLine): number => {
+  return ({ clock, offset }: LogLine): number => {
     if (!Number.isNaN(offset)) return clock - offset
     const step = Math.floor(clock / ZONE_STEP_MS)
     // `zone` expects an instant, which the inner call estimates from the local time.
     if (step !== offsetCache.step) offsetCache = { step, offset: zone(clock - zone(clock)) }
     return clock - offsetCache.offset
   }
+}
+
+/** Returns a function that redacts and parses the consecutive parts of a log. */
+export function lineParser(source: LogSource, { member, zone, secrets }: LineContext): (text: string) => ServerLine[] {
+  const year = new Date().getUTCFullYear()
+  const yearOf = (): number => year
+  const timeOf = timeConverter(zone)
+  const ownPrograms = new Set<string>()
+  let previousLine: LogLine | undefined
+  // The time and the level of the current record, which can continue in the next part.
+  let timeMs: number | undefined
+  let level: Level = 'info'
+
   const beginRecord = (line: LogLine): void => {
     if (!Number.isNaN(line.clock)) timeMs = timeOf(line)
     // A line without any time is the rest of a message.
@@ -88,68 +94,5 @@ export function lineParser(source: LogSource, { member, zone, secrets }: LineCon
       previousLine = line
       return { member, source: source.name, timeMs: timeMs ?? source.modifiedMs ?? Date.now(), level, text: line.text }
     })
-  }
-}
-
-interface Cursor {
-  readonly batches: AsyncIterator<readonly ServerLine[]>
-  lines: readonly ServerLine[]
-  at: number
-}
-
-/** Each log keeps its own order. At equal times the current log continues, so that a stack trace stays together. */
-export async function* mergeByTime(logs: readonly Batches[]): AsyncGenerator<readonly ServerLine[]> {
-  const cursors = logs.map((log): Cursor => ({ batches: log[Symbol.asyncIterator](), lines: [], at: 0 }))
-  const timeAt = ({ lines, at }: Cursor): number => lines[at]!.timeMs
-  try {
-    const hasLines = await Promise.all(cursors.map(refill))
-    const activeCursors = cursors.filter((_, i) => hasLines[i])
-    let current = activeCursors[0]
-    while (current !== undefined) {
-      // Takes the earliest line of all logs until one log has none left in memory. That log must be refilled before
-      // the merge continues, because its next line may be the earliest.
-      const batch: ServerLine[] = []
-      do {
-        for (const other of activeCursors) {
-          if (timeAt(other) < timeAt(current)) current = other
-        }
-        batch.push(current.lines[current.at++]!)
-      } while (current.at < current.lines.length)
-      yield batch
-      if (await refill(current)) continue
-      activeCursors.splice(activeCursors.indexOf(current), 1)
-      current = activeCursors[0]
-    }
-  } finally {
-    await Promise.allSettled(cursors.map(({ batches }) => batches.return?.()))
-  }
-}
-
-/** Returns false at the end of the log. */
-async function refill(cursor: Cursor): Promise<boolean> {
-  for (let next = await cursor.batches.next(); !next.done; next = await cursor.batches.next()) {
-    cursor.lines = next.value
-    cursor.at = 0
-    if (cursor.lines.length > 0) return true
-  }
-  return false
-}
-
-const REMEMBERED_LINES = 1000
-
-/** A server often writes each line both to its console and to a file. The returned test passes only the first copy. */
-export function firstCopies(): (line: ServerLine) => boolean {
-  // Two generations bound the memory, and always cover the last REMEMBERED_LINES lines.
-  let recentLines = new Map<string, ServerLine>()
-  let olderLines = recentLines
-  return (line) => {
-    const twin = recentLines.get(line.text) ?? olderLines.get(line.text)
-    if (twin !== undefined && twin.timeMs === line.timeMs && twin.source !== line.source) return false
-    recentLines.set(line.text, line)
-    if (recentLines.size >= REMEMBERED_LINES) {
-      olderLines = recentLines
-      recentLines = new Map()
-    }
-    return true
   }
 }

@@ -11,8 +11,9 @@ import { hostAddressText, THIS_HOST } from '../../../support/host-address.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { canCollect, rejectDuplicateServer, type SurveyedMember, secretsOf, surveyMember } from '../collect/member.ts'
 import { redactLog } from '../collect/redact.ts'
-import { type Batches, mergeByTime, type ServerLine } from './lines.ts'
+import type { Batches, ServerLine } from './lines.ts'
 import { type MemberLog, memberLog, type Selection } from './member-log.ts'
+import { mergeByTime } from './merge.ts'
 
 export interface LogsOptions extends Selection {
   readonly live: LiveOptions

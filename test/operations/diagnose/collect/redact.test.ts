@@ -1,10 +1,7 @@
 import { expect, test } from 'vitest'
-import {
-  knownSecrets,
-  redactFlag,
-  redactLog,
-  redactProperties,
-} from '../../../../src/operations/diagnose/collect/redact.ts'
+import { knownSecrets } from '../../../../src/operations/diagnose/collect/known-secrets.ts'
+import { redactFlag, redactLog } from '../../../../src/operations/diagnose/collect/redact.ts'
+import { redactProperties } from '../../../../src/operations/diagnose/collect/redact-properties.ts'
 import { diagnoseFiles, recording } from '../../../helpers/fixtures/server-logs.ts'
 
 const HASH = 'D/InIHSb7yEEbrWz8b9l71RjZJU='

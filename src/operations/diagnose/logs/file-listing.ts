@@ -1,0 +1,86 @@
+/*
+ * Lists the log files on a member's host. A log consists of its current file and its rotations, such as zookeeper.log
+ * and zookeeper.log.1.gz.
+ */
+
+import { packagedScript, runScript } from '../../../net/remote/script.ts'
+import { parseLine } from '../../../serverlog/layout.ts'
+import { groupBy } from '../../../support/group.ts'
+import { UNREAD } from '../collect/log-sections.ts'
+import { NOT_SERVER_LOGS } from '../collect/log-sources.ts'
+import type { FileOptions } from './files.ts'
+
+export interface LogFile {
+  readonly path: string
+  readonly isCompressed: boolean
+  /** The offset at which the text ends. It is unknown for a compressed file, where Infinity stands for the end. */
+  readonly endOffset: number
+  readonly modifiedMs: number
+  /** The first bytes, in hexadecimal. */
+  readonly head: string
+}
+
+const COMPRESSED = /\.(gz|bz2|xz|zst|zip)$/
+
+/** As in zookeeper-2026-01-02.log. */
+const DATE_BEFORE_EXTENSION = /[._-]20\d\d[\d._-]*(?=\.(log|out)[^/]*$)/
+
+/** As in zookeeper.log.1 and messages-20260102. */
+const ROTATION_SUFFIX = /(?<=\.(log|out|err))[._-][^/]*$|[._-]\d[\d._-]*$/
+
+/** The size, the modification time in seconds, "x" with the first bytes, and the path. */
+const FILE_HEADER = /^(\d+) (\d+) x(\w*) (.*)/
+
+/** The name that a log and all its rotations have in common. */
+export function logNameOf(path: string): string {
+  return path.replace(COMPRESSED, '').replace(DATE_BEFORE_EXTENSION, '').replace(ROTATION_SUFFIX, '')
+}
+
+/** The files are sorted oldest first. */
+export async function listFiles(
+  { executor, patterns, signal, onProblem }: FileOptions,
+  sinceSeconds: number,
+): Promise<{ nowSeconds: number; files: LogFile[] }> {
+  const args = ['list', String(sinceSeconds), NOT_SERVER_LOGS, ...patterns]
+  const { sections, failure } = await runScript(executor, packagedScript('log-stream'), { signal, args, name: 'exec' })
+  if (failure !== undefined) throw failure
+
+  const files: LogFile[] = []
+  for (const { kind, detail } of sections) {
+    if (Object.hasOwn(UNREAD, kind)) onProblem(UNREAD[kind]!(detail).message)
+    const file = kind === 'file' ? parseFileHeader(detail) : undefined
+    if (file !== undefined) files.push(file)
+  }
+  // The script prints the member's time, and then the files, newest first.
+  return { nowSeconds: Number(sections[0]?.detail), files: files.reverse() }
+}
+
+function parseFileHeader(header: string): LogFile | undefined {
+  const [, bytes, modifiedSeconds, head = '', path] = FILE_HEADER.exec(header) ?? []
+  if (path === undefined) return undefined
+  const isCompressed = COMPRESSED.test(path)
+  const endOffset = isCompressed ? Number.POSITIVE_INFINITY : Number(bytes)
+  return { path, head, isCompressed, endOffset, modifiedMs: 1000 * Number(modifiedSeconds) }
+}
+
+/** Copying or compressing a rotation can change its modification time, so its first timestamp decides if there is one. */
+export function oldestFirst(files: readonly LogFile[]): readonly LogFile[] {
+  const startOf = ({ path, head, modifiedMs }: LogFile): number => {
+    const isCurrentFile = logNameOf(path) === path
+    if (isCurrentFile) return Number.MAX_SAFE_INTEGER
+    const lines = Buffer.from(head, 'hex').toString('latin1').split('\n')
+    const clocks = lines.map((line) => parseLine(line, () => new Date(modifiedMs).getUTCFullYear()).clock)
+    return clocks.find((clock) => !Number.isNaN(clock)) ?? modifiedMs
+  }
+  return files.toSorted((a, b) => startOf(a) - startOf(b))
+}
+
+/** While a file is being copied or compressed, it exists twice. The original is the longest uncompressed one. */
+export function withoutCopies(files: readonly LogFile[]): LogFile[] {
+  const plainSize = (file: LogFile): number => (file.isCompressed ? 0 : file.endOffset)
+  const nonEmptyFiles = files.filter(({ head }) => head !== '')
+  const copiesByHead = groupBy(nonEmptyFiles, ({ head }) => head)
+  return [...copiesByHead.values()].map((copies) =>
+    copies.reduce((best, other) => (plainSize(other) > plainSize(best) ? other : best)),
+  )
+}
