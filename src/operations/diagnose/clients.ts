@@ -3,14 +3,9 @@
 import { phraseOf } from '../../serverlog/advice/advice.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
-import { listText, type Problem, recoveredAt, seriesOf } from './problem.ts'
+import { listText, type Problem, recoveredAt } from './problem.ts'
 import { mayBeAtLeast, mayBeAtMost, mayBeBetween } from './unknown-times.ts'
 
-/**
- * A client is reported if it returns `times` times. Attempts within `gapMs` count once, and at most `clients` clients
- * are listed.
- */
-const REPEATED_EXPIRY = { times: 3, gapMs: 4000, clients: 3 }
 /** A client reconnects within this time while a server restarts or a leader is elected. */
 const RECONNECT_MS = 30_000
 /** A later successful connection shows that these faults have ended. */
@@ -29,7 +24,7 @@ const AUTH_FAILURE_WITHOUT_REASON = /\bAuth(?:entication)? failed(?:\.|, init| \
 const PORT_OF_SINGLE_ADDRESS = /^[^,]*:(\d+)$/
 const MAX_ADDRESSES = 3
 
-/** Findings from client logs, correlated with the server logs. */
+/** Reports one problem for each kind of fault in each client log. */
 export function clientProblems({ clients, members }: History): readonly Problem[] {
   return clients.flatMap((client) => {
     const connections = client.events.filter(({ kind }) => kind === 'client-connected')
@@ -58,13 +53,12 @@ function clientProblem(
   const shown = events.at(-1)!
   const isAboutConnection = fault.category !== undefined || CONNECTION_FAULT.has(fault.code)
   const reconnection = isAboutConnection && fault.category !== 'ordinary' ? reconnectionAfter(shown, log) : undefined
-  const isBrief =
-    reconnection !== undefined &&
-    events.every((event) => mayBeAtMost(reconnectionAfter(event, log)!.time - event.time, RECONNECT_MS))
-  // Only a fault that still keeps the client from connecting is an error. Without a JAAS login it connects anyway, and
-  // a disabled four-letter command does not affect sessions.
+  const isBrief = reconnection !== undefined && alwaysReconnectedSoon(events, log)
+  // A client without a JAAS login connects anyway.
   const isUnresolved = reconnection === undefined && fault.code.startsWith('client.') && fault.variant !== 'no-login'
-  const severity = isUnresolved && fault.code !== 'client.not-whitelisted' ? 'error' : 'warning'
+  // A disabled four-letter command does not affect sessions.
+  const preventsSession = isUnresolved && fault.code !== 'client.not-whitelisted'
+  const severity = preventsSession ? 'error' : 'warning'
 
   const addresses = [...new Set(events.flatMap(({ subject }) => subject ?? []))].slice(-MAX_ADDRESSES)
   const decoded = shown.decoded === undefined ? '' : `: its length field is ${shown.decoded}`
@@ -89,6 +83,11 @@ function reconnectionAfter(event: MemberEvent, { connections }: ClientLog): Memb
   return connections.find(
     ({ order, until }) => (order > event.order && mayBeAtLeast(until, event.until)) || until > event.until,
   )
+}
+
+/** Requires a reconnection after the last event. */
+function alwaysReconnectedSoon(events: readonly MemberEvent[], log: ClientLog): boolean {
+  return events.every((event) => mayBeAtMost(reconnectionAfter(event, log)!.time - event.time, RECONNECT_MS))
 }
 
 function isHarmless(fault: ClientFault, events: readonly MemberEvent[], log: ClientLog, isBrief: boolean): boolean {
@@ -120,35 +119,4 @@ function portNote(address: string | undefined, members: readonly Member[]): stri
   return ports.length === 0
     ? ''
     : `; the server logs show the client port ${listText(ports.map(String), 'or')}, not ${port}`
-}
-
-/** A single expiry is routine. A client that returns with an expired session again and again has a fault of its own. */
-export function expiringClients({ events }: History): readonly Problem[] {
-  const returns = events.filter(({ kind, subject }) => kind === 'session-invalid' && subject !== undefined)
-  return [...groupBy(returns, ({ subject }) => subject!.replace(/:\d+$/, ''))]
-    .flatMap(([client, clientReturns]) => repeatedExpiry(client, clientReturns, events))
-    .sort((a, b) => b.events.length - a.events.length)
-    .slice(0, REPEATED_EXPIRY.clients)
-}
-
-function repeatedExpiry(client: string, returns: readonly MemberEvent[], allEvents: readonly MemberEvent[]): Problem[] {
-  const times = seriesOf(returns, REPEATED_EXPIRY.gapMs).length
-  if (times < REPEATED_EXPIRY.times) return []
-
-  const shown = returns.at(-1)!
-  const expiry = allEvents.findLast(({ kind, time }) => kind === 'session-expired' && time <= shown.time)
-  const timeout = /timeout of (\d+)ms/.exec(expiry?.text ?? '')?.[1]
-  const timeoutNote = timeout ? ` (last timeout: ${timeout} ms)` : ''
-  const message = `${client} returned ${times} times with an expired session${timeoutNote}: check that client for pauses and network loss`
-  return [
-    {
-      code: 'diagnose.session-expiry',
-      variant: 'one-client',
-      severity: 'info',
-      message,
-      events: returns,
-      shown,
-      recurs: true,
-    },
-  ]
 }

@@ -22,12 +22,10 @@ export interface Parts {
 
 export function compose(parts: Parts): readonly Draft[] {
   const { logs, hosts, directories, lint, configs, health, notes, present } = parts
-  // `confirmWithDoctor` adds the doctor's findings that it merges into a logged fault, so that they appear only once.
-  const mergedFindings = new Set<Finding>()
-  const fromLogs = logs.map((log) => {
-    const examined = directories.find(({ member }) => member === log.member)
-    return examined === undefined ? log : { ...log, finding: confirmWithDoctor(log, examined, mergedFindings) }
-  })
+  const checks = logs.map((log) => checkAgainstFiles(log, directories))
+  const fromLogs = checks.map(({ log }) => log)
+  const mergedFindings = new Set(checks.flatMap(({ confirmation }) => confirmation ?? []))
+
   const lintCommand = ['zkops config lint', ...configs.map(quoted)].join(' ')
   const others: readonly Draft[] = [
     ...hosts,
@@ -50,36 +48,54 @@ function healthFinding(finding: Finding): Draft {
   return { ...finding, source: 'health', severity: ADVISORY_CODES.has(finding.code) ? 'info' : finding.severity }
 }
 
-/**
- * Compares a logged data fault with the doctor's findings. A matching finding supplies the code and the remedy, and is
- * added to `mergedFindings`. Without a match, the fault keeps its code and refers to the doctor's command.
- */
-function confirmWithDoctor(
-  { finding, stopsStart }: LogFinding,
-  { result, directory, command }: ExaminedDirectory,
-  mergedFindings: Set<Finding>,
-): Draft {
-  if (finding.recovered || !isDataFault(finding.code)) return finding
-  const { inquiry: _inquiry, ...withoutInquiry } = finding
-  const { reason: predictedCode, outcome } = result.prediction
-  const codes = [finding.code, ...(finding.alternatives ?? [])]
-  const isCauseUnknown = finding.code === 'diagnose.start-failed'
+interface CheckedFault {
+  readonly log: LogFinding
+  /** The doctor's finding for the same fault. It is merged into `log`, and must not be reported again. */
+  readonly confirmation?: Finding
+}
+
+/** Compares an unresolved data fault in a log with what the doctor found in that member's directory. */
+function checkAgainstFiles(log: LogFinding, directories: readonly ExaminedDirectory[]): CheckedFault {
+  const { finding } = log
+  const examined = directories.find(({ member }) => member === log.member)
+  if (examined === undefined || finding.recovered || !isDataFault(finding.code)) return { log }
+
+  const confirmation = findConfirmation(finding, examined)
+  if (confirmation === undefined) return { log: { ...log, finding: unconfirmedFault(log, examined) } }
+  return { log: { ...log, finding: confirmedFault(finding, confirmation, examined) }, confirmation }
+}
+
+/** Among several matching findings, the reason for the doctor's prediction is preferred. */
+function findConfirmation(fault: Draft, { result }: ExaminedDirectory): Finding | undefined {
+  const predictedCode = result.prediction.reason
+  const codes = [fault.code, ...(fault.alternatives ?? [])]
+  const isCauseUnknown = fault.code === 'diagnose.start-failed'
   const candidates = result.findings.filter(
     ({ code }) => codes.includes(code) || (isCauseUnknown && code === predictedCode),
   )
-  const confirmation = candidates.find(({ code }) => code === predictedCode) ?? candidates[0]
-  if (confirmation === undefined) {
-    const isFixed = outcome === 'serves' && stopsStart
-    return {
-      ...withoutInquiry,
-      message: isFixed ? `${finding.message}; the files in ${directory} do not show this fault` : finding.message,
-      next: command,
-    }
-  }
-  mergedFindings.add(confirmation)
-  const { alternatives: _, ...withoutAlternatives } = withoutInquiry
+  return candidates.find(({ code }) => code === predictedCode) ?? candidates[0]
+}
+
+/** The fault keeps its code, and refers to the doctor's full report. */
+function unconfirmedFault(
+  { finding, stopsStart }: LogFinding,
+  { result, directory, command }: ExaminedDirectory,
+): Draft {
+  const { inquiry: _inquiry, ...fault } = finding
+  const isFixed = result.prediction.outcome === 'serves' && stopsStart
+  const message = isFixed ? `${finding.message}; the files in ${directory} do not show this fault` : finding.message
+  return { ...fault, message, next: command }
+}
+
+/** The confirmation supplies the code and the remedy. */
+function confirmedFault(
+  finding: Draft,
+  confirmation: Finding,
+  { result, directory, command }: ExaminedDirectory,
+): Draft {
+  const { inquiry: _inquiry, alternatives: _alternatives, ...fault } = finding
   return {
-    ...withoutAlternatives,
+    ...fault,
     code: confirmation.code,
     message: `${finding.message}; confirmed in ${confirmation.file ?? directory}: ${confirmation.message}`,
     ...(confirmation.remedy === undefined ? {} : { remedy: confirmation.remedy }),

@@ -2,25 +2,24 @@
 
 import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
 import type { History, Member } from '../../serverlog/members.ts'
-import { clientProblems, expiringClients } from './clients.ts'
+import { clientProblems } from './clients.ts'
 import { isLongStall } from './coincidence.ts'
-import { departedMembers } from './departures.ts'
 import type { Draft } from './draft.ts'
 import { electionLoops } from './election-loops.ts'
 import { exits } from './exits.ts'
+import { expiringClients } from './expiring-clients.ts'
 import { runtimeFaults } from './faults.ts'
-import { duplicateIds, loopbackBinds, unlistedPeers, unsharedPeers } from './identity.ts'
+import { duplicateIds } from './identity.ts'
 import { withLiveRecovery } from './live-recovery.ts'
-import { missingPeers } from './missing-peers.ts'
-import { isolatedMembers } from './network.ts'
+import { loopbackBinds } from './loopback.ts'
 import { areServing, canBeStalled, type LiveState } from './present.ts'
 import { lastTime, type Problem, secondsText } from './problem.ts'
 import { findingOf } from './problem-finding.ts'
-import { failedJoins, missingLeader, snapshotTransfers } from './quorum.ts'
-import { withBlockedQuorumPorts } from './quorum-port.ts'
+import { snapshotTransfers } from './quorum.ts'
+import { quorumSymptoms } from './quorum-symptoms.ts'
 import { type Ranked, rank } from './rank.ts'
-import { hasStopped, mayBeUnderWay } from './recency.ts'
-import { rhythmOf } from './rhythm.ts'
+import { hasStopped, mayBeUnderWay, rhythmOf } from './recency.ts'
+import { unlistedPeers, unsharedPeers } from './server-lists.ts'
 import { startFailures } from './start-failures.ts'
 import { unexplained } from './unexplained.ts'
 
@@ -75,39 +74,6 @@ function repeatsStartFailure({ code, events }: Problem, failures: readonly Probl
     .filter((failure) => failure.code === code)
     .flatMap((failure) => failure.events.map(({ run }) => run))
   return events.every(({ run }) => failedRuns.includes(run))
-}
-
-/** The signs that members are missing from the quorum, except those that the differing server lists explain. */
-function quorumSymptoms(
-  history: History,
-  periods: readonly LeaderlessPeriod[],
-  listConflicts: readonly Problem[],
-  present: LiveState | undefined,
-): readonly Problem[] {
-  const isolations = isolatedMembers(history)
-  const explainedEvents = new Set([...listConflicts, ...isolations].flatMap(({ events }) => events))
-  const loops = withBlockedQuorumPorts(history, electionLoops(history))
-  const absentPeers = missingPeers(history, periods, explainedEvents)
-  const isReported = (peer: number | undefined): boolean =>
-    absentPeers.some(
-      (problem) => problem.peer === peer && problem.recovery === undefined && problem.severity !== 'info',
-    )
-  // The health check shows whether a peer is still a member.
-  const isMember = (peer: number | undefined): boolean =>
-    present === undefined || present.members.length < 2 || present.members.some(({ id }) => id === peer || id === null)
-
-  // An ongoing election loop already reports the failed joins of which it consists.
-  const hasOngoingLoop = loops.some(({ recovery }) => recovery === undefined)
-  const joinFailures = hasOngoingLoop ? [] : failedJoins(history)
-
-  return [
-    ...isolations,
-    ...loops,
-    ...joinFailures,
-    ...absentPeers,
-    ...departedMembers(history).filter(({ peer }) => !isReported(peer) && isMember(peer)),
-    ...missingLeader(history, periods).filter(({ events }) => !events.every((event) => explainedEvents.has(event))),
-  ].map((symptom) => withLiveRecovery(symptom, present))
 }
 
 /** A member that is serving had nothing to log between the end of its collected log and the collection. */

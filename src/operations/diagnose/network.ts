@@ -1,17 +1,21 @@
-/* Findings for a running member that cannot reach its peers. */
+/*
+ * Detects a running member that cannot reach its peers. A wait is a period in which a member has no leader: its rounds
+ * are the starts of its elections, and it has no end if it lasts until the log ends. A wait is an isolation if its
+ * last election was stuck because the member was cut off.
+ */
 
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
-import { listText, type Problem, recoveredAt, secondsText } from './problem.ts'
-import { ELECTION_MS, JOINING_MS, type Wait, waitsOf, wasRunning } from './waits.ts'
+import { failuresDuring, wasPeerRunning } from './election-failures.ts'
+import { isolationProblem } from './isolation-problem.ts'
+import type { Problem } from './problem.ts'
+import { ELECTION_MS, JOINING_MS, type Wait, waitsOf } from './waits.ts'
 
 /** A peer that began to serve this long before the end of an election did not need that election. */
 const HEAD_START_MS = JOINING_MS / 2
 /** Only a member's latest waits for a leader are examined, which bounds the work on a long log. */
 const MAX_WAITS = 100
-/** How far back to search for the errors of an election whose beginning was not logged. */
-const UNLOGGED_MS = 15 * 60_000
 
-interface Isolation {
+export interface Isolation {
   readonly member: Member
   readonly wait: Wait
   readonly peerErrors: readonly MemberEvent[]
@@ -75,42 +79,6 @@ function isStuckElection(member: Member, { rounds, end }: Wait, next: MemberEven
   return !hasReceivedVote && next === undefined
 }
 
-function wasPeerRunning(error: MemberEvent, others: readonly Member[]): boolean {
-  return others.some((other) => other.id === error.peer && wasRunning(other, error))
-}
-
-interface Failures extends Pick<Isolation, 'peerErrors' | 'stalls'> {
-  /** The member kept failing to reach every peer. */
-  readonly missesAll: boolean
-}
-
-/** What a member logged in the last election of a wait. */
-function failuresDuring(member: Member, { rounds, end }: Wait, others: readonly Member[]): Failures {
-  const start = rounds.at(-1)!
-  // If the log lacks the LOOKING line, the election began some time before the first line that indicates it.
-  const since = start.time - (start.rule.kind === 'looking' ? 0 : UNLOGGED_MS)
-  const electionEvents = member.events.filter(
-    ({ time, order }) => time >= since && (end === undefined || order <= end.order),
-  )
-  const persistentErrors = (wanted: string): readonly MemberEvent[] =>
-    electionEvents.filter(
-      ({ kind, peer, until: last }) => kind === wanted && peer !== undefined && last - start.time >= ELECTION_MS,
-    )
-
-  // Failed name resolution is the cause, unless it affects only one peer that is gone.
-  const lookupErrors = persistentErrors('peer-unresolved')
-  const isDnsFailure =
-    persistentErrors('peer-unreachable').length === 0 &&
-    lookupErrors.some((error) => error.peer !== lookupErrors[0]!.peer || wasPeerRunning(error, others))
-  const reason = isDnsFailure ? 'peer-unresolved' : 'peer-unreachable'
-
-  const peerErrors = electionEvents.filter(({ kind, peer }) => kind === reason && peer !== undefined)
-  const stalls = electionEvents.filter(({ kind }) => kind === 'election-stalled')
-  const missedPeers = new Set(persistentErrors(reason).map(({ peer }) => peer))
-  const missesAll = missedPeers.size >= 2 && others.every(({ id }) => id === null || missedPeers.has(id))
-  return { peerErrors, stalls, missesAll }
-}
-
 /** Whether another member was serving during the election that began with `start` and lasted until `electedAt`. */
 function othersServed(member: Member, start: MemberEvent, electedAt: number, others: readonly Member[]): boolean {
   const earlierLeaderships = others.flatMap(({ states }) =>
@@ -127,33 +95,4 @@ function othersServed(member: Member, start: MemberEvent, electedAt: number, oth
     const marginMs = state.time > start.time ? 0 : ELECTION_MS
     return state.run.lastTime > start.time + marginMs
   })
-}
-
-function isolationProblem({ member, wait: { rounds, end }, peerErrors, stalls, isWitnessed }: Isolation): Problem {
-  const start = rounds.at(-1)!
-  const isDnsFailure = peerErrors[0]?.kind === 'peer-unresolved'
-  const failure = isDnsFailure ? unresolvedText(peerErrors) : unreachableText(peerErrors)
-  const span = secondsText((end?.time ?? member.lastTime) - start.time)
-  const circumstances = isWitnessed
-    ? ', while other members were running'
-    : '; its network failed, or the hosts of all peers are down'
-  return {
-    code: isDnsFailure ? 'diagnose.peer-unresolved' : 'diagnose.isolated',
-    severity: end === undefined ? 'error' : 'warning',
-    message: `${member.name} ${failure} and was out of the quorum for ${span}${circumstances}`,
-    events: [start, ...peerErrors, ...stalls].sort((a, b) => a.order - b.order),
-    shown: peerErrors.at(-1) ?? stalls.at(-1) ?? start,
-    recovery: end && recoveredAt('serving again', end.time),
-  }
-}
-
-function unresolvedText(peerErrors: readonly MemberEvent[]): string {
-  const names = peerErrors.map(({ subject, peer }) => subject?.replace(/(?:\/.*)?:\d+$/, '') ?? `server ${peer}`)
-  return `could not resolve ${listText([...new Set(names)].sort())}`
-}
-
-function unreachableText(peerErrors: readonly MemberEvent[]): string {
-  const peers = [...new Set(peerErrors.map(({ peer }) => String(peer)))].sort()
-  if (peers.length < 2) return 'was isolated: it got no votes from its peers'
-  return `was isolated: it could not reach the election ports of servers ${listText(peers)}`
 }

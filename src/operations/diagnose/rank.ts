@@ -7,8 +7,9 @@
 
 import { SEVERITIES, type Severity } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
-import { canCause, depthOf } from './causality.ts'
+import { canCause } from './causality.ts'
 import { coincides, isOngoing } from './coincidence.ts'
+import { depthOf } from './depth.ts'
 import { lastTime, occurrences, type Problem } from './problem.ts'
 import { hasStopped } from './recency.ts'
 
