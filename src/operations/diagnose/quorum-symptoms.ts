@@ -6,12 +6,13 @@
 import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
 import type { History } from '../../serverlog/members.ts'
 import { departedMembers } from './departures.ts'
+import { electionLoops } from './election-loops.ts'
 import { withLiveRecovery } from './live-recovery.ts'
 import { missingPeers } from './missing-peers.ts'
 import { isolatedMembers } from './network.ts'
 import type { LiveState } from './present.ts'
 import type { Problem } from './problem.ts'
-import { electionLoops, failedJoins, missingLeader } from './quorum.ts'
+import { failedJoins, missingLeader } from './quorum.ts'
 import { withBlockedQuorumPorts } from './quorum-port.ts'
 
 /** The signs that members are missing from the quorum, except those that the differing server lists explain. */

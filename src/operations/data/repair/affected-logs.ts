@@ -5,7 +5,7 @@ import type { NamedLog } from '../../../datadir/startup/listing.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ReadLog } from '../../../datadir/startup/replay-logs.ts'
 import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 
 /** The logs that a truncation replaces or quarantines. */
 export interface AffectedLogs {

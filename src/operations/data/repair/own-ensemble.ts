@@ -9,7 +9,7 @@ import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { memberName } from '../../../ensemble/overview.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { configIn } from '../config-znode.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 
 export const UNKNOWN_ID = -1
 

@@ -12,7 +12,7 @@ import {
   throwIfRefused,
 } from '../../../support/change.ts'
 import { makeFinding } from '../../../support/finding.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
 import { finishBundle, locationOf } from './apply.ts'
 import { baseOf } from './remedy-change.ts'

@@ -8,7 +8,7 @@ import { type OfflineChange, runningRefusalAt } from '../../../change/files/guar
 import { targetFlags } from '../../../config/inventory/target.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { makePlan, refusedChange, throwIfRefused, withNotes } from '../../../support/change.ts'
-import type { Examination } from '../doctor/doctor.ts'
+import type { Examination } from '../doctor/examine.ts'
 import type { Proposal } from '../doctor/remedy.ts'
 import { applyPlan, locationOf } from './apply.ts'
 import { losslessAlternative } from './choose.ts'
