@@ -14,6 +14,7 @@ import { RELEASE_RULES } from './releases.ts'
 import { REPLICATION_RULES } from './replication.ts'
 import { RESOURCE_RULES } from './resources.ts'
 import { SERVER_ERROR_RULES } from './server-errors.ts'
+import { STALL_RULES } from './stalls.ts'
 import { TIME_RULES } from './time.ts'
 import { VISIBILITY_RULES } from './visibility.ts'
 
@@ -26,6 +27,7 @@ export const RULES: readonly Rule[] = [
   ...INTERRUPTION_RULES,
   ...RELEASE_RULES,
   ...LATENCY_RULES,
+  ...STALL_RULES,
   ...RESOURCE_RULES,
   ...TIME_RULES,
   ...NEXT_START_RULES,

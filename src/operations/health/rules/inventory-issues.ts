@@ -1,13 +1,46 @@
-import { idOf, stateOf } from '../../../net/observe/model.ts'
+import type { Membership } from '../../../net/observe/membership.ts'
+import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import type { Issue } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-/** Compares the running membership with the servers in the inventory or zoo.cfg. */
-export function* inventoryIssues(view: HealthView): Iterable<Issue> {
-  const { expected, membership, members } = view
-  const expectedServers = expected.servers
-  if (expectedServers === null || membership === null) return
+type Servers = NonNullable<HealthView['expected']['servers']>
 
+/** How the running membership differs from the expected servers. */
+interface Differences {
+  /** Members that are not expected. */
+  readonly unexpectedIds: readonly number[]
+  /** Expected servers that are not members. Each is either joining or absent. */
+  readonly nonMemberIds: readonly number[]
+  /** Non-members that follow the leader. */
+  readonly joiningIds: readonly number[]
+  readonly absentIds: readonly number[]
+  /** Each has the role that the membership gives it. */
+  readonly serversWithWrongRole: Servers
+}
+
+/** Compares the running membership with the servers in the inventory or zoo.cfg. */
+export function* inventoryIssues({ expected, membership, members }: HealthView): Iterable<Issue> {
+  if (expected.servers === null || membership === null) return
+  const differences = findDifferences(expected.servers, membership, members)
+  const descriptions = describeDifferences(differences)
+  if (descriptions.length === 0) return
+
+  const { unexpectedIds, nonMemberIds, absentIds, serversWithWrongRole } = differences
+  const evidence = { unknown: unexpectedIds, missing: nonMemberIds, roles: serversWithWrongRole.map(({ id }) => id) }
+  if (isDeliberate(differences, membership, members)) {
+    const message = `listed, but not a member: ${absentIds.map((id) => `server ${id}`).join(', ')}`
+    yield { severity: 'info', message, evidence, remedy: 'If a server was removed, delete its entry from zkops.yaml.' }
+  } else {
+    const message = `the membership differs from the expected one: ${descriptions.join('; ')}`
+    yield { severity: 'warning', message, evidence }
+  }
+}
+
+function findDifferences(
+  expectedServers: Servers,
+  membership: Membership,
+  members: readonly ObservedMember[],
+): Differences {
   // The voting view omits observers, so only participants can be found missing from it.
   const listsObservers = membership.from !== 'voting-view'
   const comparableServers = expectedServers.filter(({ role }) => listsObservers || role === 'participant')
@@ -17,37 +50,38 @@ export function* inventoryIssues(view: HealthView): Iterable<Issue> {
   const serversWithWrongRole = actualServers.filter(({ id, role }) =>
     expectedServers.some((server) => server.id === id && server.role !== role),
   )
-  // An expected server outside the membership is joining if it follows the leader, and is otherwise absent.
   const joiningIds = nonMemberIds.filter((id) =>
     members.some((member) => idOf(member) === id && stateOf(member) === 'following'),
   )
   const absentIds = nonMemberIds.filter((id) => !joiningIds.includes(id))
+  return { unexpectedIds, nonMemberIds, joiningIds, absentIds, serversWithWrongRole }
+}
 
-  const differences: string[] = []
-  if (unexpectedIds.length > 0) differences.push(`${unexpectedIds.join(', ')} not expected`)
-  if (absentIds.length > 0) differences.push(`${absentIds.join(', ')} missing`)
-  differences.push(...joiningIds.map((id) => `server ${id} is running, but has not been added or was removed`))
+function describeDifferences({ unexpectedIds, absentIds, joiningIds, serversWithWrongRole }: Differences): string[] {
+  const descriptions: string[] = []
+  if (unexpectedIds.length > 0) descriptions.push(`${unexpectedIds.join(', ')} not expected`)
+  if (absentIds.length > 0) descriptions.push(`${absentIds.join(', ')} missing`)
+  descriptions.push(...joiningIds.map((id) => `server ${id} is running, but has not been added or was removed`))
   if (serversWithWrongRole.length > 0) {
-    differences.push(serversWithWrongRole.map(({ id, role }) => `${id} is ${role}`).join(', '))
+    descriptions.push(serversWithWrongRole.map(({ id, role }) => `${id} is ${role}`).join(', '))
   }
-  if (differences.length === 0) return
+  return descriptions
+}
 
-  const evidence = { unknown: unexpectedIds, missing: nonMemberIds, roles: serversWithWrongRole.map(({ id }) => id) }
-  // A dynamic configuration has a version other than 0, and changes only on request. An absent server that does not
-  // respond was therefore removed or not yet added, which is only a note.
+/**
+ * A dynamic configuration, whose version is not 0, changes only on request. If it merely lacks servers that do not
+ * respond, those were removed or have not been added yet.
+ */
+function isDeliberate(
+  { unexpectedIds, joiningIds, absentIds, serversWithWrongRole }: Differences,
+  membership: Membership,
+  members: readonly ObservedMember[],
+): boolean {
   const isDynamic = Boolean(membership.version)
   const hasOnlyAbsences = unexpectedIds.length + joiningIds.length + serversWithWrongRole.length === 0
   const responds = (id: number): boolean => members.some((member) => member.answer !== null && idOf(member) === id)
-  if (isDynamic && hasOnlyAbsences && !absentIds.some(responds)) {
-    const message = `listed, but not a member: ${absentIds.map((id) => `server ${id}`).join(', ')}`
-    yield { severity: 'info', message, evidence, remedy: 'If a server was removed, delete its entry from zkops.yaml.' }
-  } else {
-    const message = `the membership differs from the expected one: ${differences.join('; ')}`
-    yield { severity: 'warning', message, evidence }
-  }
+  return isDynamic && hasOnlyAbsences && !absentIds.some(responds)
 }
-
-type Servers = NonNullable<HealthView['expected']['servers']>
 
 function idsMissingFrom(servers: Servers, otherServers: Servers): readonly number[] {
   return servers.map(({ id }) => id).filter((id) => !otherServers.some((server) => server.id === id))

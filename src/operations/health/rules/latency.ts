@@ -1,12 +1,23 @@
-/* Slow requests, and the stalls that cause them. */
+/* Slow responses, slow requests and request queues. */
 
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import { allOf, counterGrowth, memberNeed, reports, responses, timed } from '../coverage.ts'
-import { isUnresponsive, whyNotFromAdmin } from '../gaps.ts'
-import { countersOf, FSYNC_LIMITS, FSYNCS, hasRecentRun, latencyOf, READS, REQUESTS, WRITES } from '../latency.ts'
+import { reports, responses, timed } from '../coverage.ts'
+import { isUnresponsive } from '../gaps.ts'
+import { countersOf, hasRecentRun, latencyOf, READS, REQUESTS, WRITES } from '../latency.ts'
 import { percentileNote, slowIssue, slowWriteRemedy } from '../latency-issues.ts'
-import { isSustained, limitRule, lowerSeverity, memberRule, metric, type Rule, rounded, severityOf } from '../rule.ts'
+import {
+  type Issue,
+  isSustained,
+  type Limits,
+  limitRule,
+  lowerSeverity,
+  memberRule,
+  metric,
+  type Rule,
+  rounded,
+  severityOf,
+} from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
 /** Old servers round the overall average to milliseconds. */
@@ -31,9 +42,35 @@ function lowerBound(member: ObservedMember, view: HealthView, overallMs: number)
   return bound > (metric(member, 'max_latency') ?? Infinity) ? overallMs : bound
 }
 
-/** The pause monitor always oversleeps slightly, so the sum also grows on a healthy server. */
-const DRIFT_MS = 200
-const STALL_WINDOW_MS = 5 * 60_000
+/** Checks a server without latency totals, which reports only its average since the last role change. */
+function overallAverageIssues(member: ObservedMember, view: HealthView, limits: Limits): readonly Issue[] {
+  const { warn, critical } = limits
+  const overallMs = metric(member, 'avg_latency')
+  const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
+  if (overallMs === null || hasFewRequests) return []
+
+  const recentMs = lowerBound(member, view, overallMs)
+  const severity = recentMs === null ? null : severityOf(recentMs, limits)
+  if (recentMs !== null && severity !== null) {
+    const message = `a request took at least ${rounded(recentMs)} ms on average ${view.since(member)}`
+    return [{ severity, message, evidence: { value: recentMs, warn, critical } }]
+  }
+
+  if (severityOf(overallMs, limits) === null) return []
+  const message = `the average request latency is ${rounded(overallMs)} ms since the last role change`
+  return [{ severity: 'info', message, evidence: { value: overallMs, warn, critical } }]
+}
+
+/** Opening a session is a write. Reports it if this check has timed one on `member`, and it was slow. */
+function slowSessionIssue(member: ObservedMember, view: HealthView, limits: Limits): Issue | undefined {
+  const { member: probedMember, ms = 0 } = view.measured?.write ?? {}
+  if (probedMember !== memberKey(member)) return undefined
+  const severity = severityOf(ms, limits)
+  if (severity === null) return undefined
+  const message = `a write took at least ${rounded(ms)} ms during this check (opening a session)`
+  const evidence = { value: ms, warn: limits.warn, critical: limits.critical }
+  return { severity, message, evidence, remedy: slowWriteRemedy(view) }
+}
 
 export const LATENCY_RULES: readonly Rule[] = [
   memberRule({
@@ -81,23 +118,7 @@ export const LATENCY_RULES: readonly Rule[] = [
       const issue = slowIssue(latency, 'a request', limits)
       if (issue !== undefined) return yield { ...issue, remedy: slowWriteRemedy(view) }
 
-      // A server without latency totals reports only its average since the last role change.
-      const overallMs = metric(member, 'avg_latency')
-      const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
-      if (latency.kind !== 'unreported' || overallMs === null || hasFewRequests) return
-      const recentMs = lowerBound(member, view, overallMs)
-      const severity = recentMs === null ? null : severityOf(recentMs, limits)
-      if (severity !== null) {
-        const message = `a request took at least ${rounded(recentMs!)} ms on average ${view.since(member)}`
-        yield { severity, message, evidence: { value: recentMs, warn: limits.warn, critical: limits.critical } }
-      } else if (severityOf(overallMs, limits) !== null) {
-        const message = `the average request latency is ${rounded(overallMs)} ms since the last role change`
-        yield {
-          severity: 'info',
-          message,
-          evidence: { value: overallMs, warn: limits.warn, critical: limits.critical },
-        }
-      }
+      if (latency.kind === 'unreported') yield* overallAverageIssues(member, view, limits)
     },
   }),
   memberRule({
@@ -115,13 +136,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     storedMetrics: countersOf(WRITES),
     *check(member, view, limits) {
       // A slow session that this check has opened on the member takes precedence over its metrics.
-      const { member: probedMember, ms = 0 } = view.measured?.write ?? {}
-      const severity = probedMember === memberKey(member) ? severityOf(ms, limits) : null
-      if (severity !== null) {
-        const message = `a write took at least ${rounded(ms)} ms during this check (opening a session)`
-        const evidence = { value: ms, warn: limits.warn, critical: limits.critical }
-        return yield { severity, message, evidence, remedy: slowWriteRemedy(view) }
-      }
+      const sessionIssue = slowSessionIssue(member, view, limits)
+      if (sessionIssue !== undefined) return yield sessionIssue
       const issue =
         slowIssue(latencyOf(member, view, WRITES, limits), 'a write', limits) ??
         percentileNote(member, 'updatelatency', 'write latency', limits)
@@ -160,79 +176,5 @@ export const LATENCY_RULES: readonly Rule[] = [
     sustained: true,
     value: (member) => metric(member, 'outstanding_requests'),
     message: (value) => `${value} requests are outstanding`,
-  }),
-  memberRule({
-    code: 'health.fsync-mean',
-    summary: 'The transaction log device is slow.',
-    cause: 'A shared or spinning disk, snapshots on the same device, or a noisy neighbor.',
-    evidence:
-      'The mean fsync time since the previous run or during the check. "zkops explain health.avg-latency" describes the sampling.',
-    remedy: 'Put the transaction logs on a dedicated device (dataLogDir).',
-    source: 'the change in the sum and count of fsynctime (3.6 and later)',
-    needs: timed(FSYNCS),
-    limits: { ...FSYNC_LIMITS, unit: 'ms' },
-    storedMetrics: countersOf(FSYNCS),
-    *check(member, view, limits) {
-      const issue = slowIssue(latencyOf(member, view, FSYNCS, limits), 'an fsync', limits)
-      if (issue !== undefined) yield issue
-    },
-  }),
-  limitRule({
-    code: 'health.fsync-slow',
-    summary: 'Some fsyncs took longer than a second.',
-    cause: 'The transaction log device stalls.',
-    evidence:
-      'The number of slow fsyncs in five minutes. The finding ends with the first run that sees no new slow fsync.',
-    remedy: 'Search the server log for "fsync-ing the write ahead log", and use a dedicated dataLogDir device.',
-    source:
-      'fsync_threshold_exceed_count: fsyncs above fsync.warningthresholdms (3.4.13 and later; from 3.5 on only through the AdminServer)',
-    needs: allOf(
-      memberNeed(
-        whyNotFromAdmin,
-        (member) => member.answer?.via === 'admin' || metric(member, 'fsync_threshold_exceed_count') !== null,
-      ),
-      counterGrowth('fsync_threshold_exceed_count'),
-    ),
-    limits: { warn: 1, critical: 5, unit: '' },
-    counts: ['fsync_threshold_exceed_count'],
-    event: true,
-    continues: true,
-    value: (member, view) => {
-      // Earlier slow fsyncs add to the severity only while new ones occur.
-      if (!view.delta(member, 'fsync_threshold_exceed_count')) return null
-      return Math.max(1, view.within(member, 'fsync_threshold_exceed_count', STALL_WINDOW_MS)!)
-    },
-    message: (value) => `${value} fsyncs in five minutes exceeded fsync.warningthresholdms`,
-  }),
-  limitRule({
-    code: 'health.jvm-pause',
-    summary: 'The JVM paused.',
-    cause: 'Garbage collection with too small or too large a heap, swapping, or a frozen host.',
-    evidence:
-      'The total pause time within five minutes, or the longest pause if that is greater, in milliseconds. The finding ends with the first run that sees no new pause.',
-    remedy: 'Check the garbage collection log, and make sure that the heap fits in memory without swapping.',
-    source: 'jvm_pause_time_ms (3.6.2 and later, with jvm.pause.monitor=true)',
-    // The counters exist even if jvm.pause.monitor is off, but then stay at 0.
-    needs: allOf(
-      reports('sum_jvm_pause_time_ms'),
-      memberNeed('unused', (member) => metric(member, 'cnt_jvm_pause_time_ms') !== 0),
-      counterGrowth('sum_jvm_pause_time_ms'),
-    ),
-    limits: { warn: 1000, critical: 5000, unit: 'ms' },
-    storedMetrics: ['max_jvm_pause_time_ms'],
-    counts: ['sum_jvm_pause_time_ms'],
-    event: true,
-    continues: true,
-    value: (member, view) => {
-      const increase = view.delta(member, 'sum_jvm_pause_time_ms')
-      if (increase === null) return null
-      // Earlier pauses count only while new ones occur.
-      const totalMs = increase < DRIFT_MS ? increase : view.within(member, 'sum_jvm_pause_time_ms', STALL_WINDOW_MS)!
-      // The maximum covers the whole uptime, so it describes a recent pause only if it has just risen.
-      const hasNewMaximum = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
-      const longestMs = hasNewMaximum ? metric(member, 'max_jvm_pause_time_ms')! : 0
-      return Math.max(totalMs, longestMs)
-    },
-    message: (value) => `the JVM paused for at least ${value} within five minutes`,
   }),
 ]

@@ -1,15 +1,15 @@
 /* What a restart of a running member would change or lose. */
 
 import { memberKey } from '../../../ensemble/overview.ts'
-import { type Answer, unknownText } from '../../../ensemble/preflight/answer.ts'
 import type { Commands } from '../../../ensemble/remedies.ts'
-import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
+import { idOf } from '../../../net/observe/model.ts'
 import { whileStopped } from '../../../support/advice.ts'
-import { allOf, configAndStartTime, hostSurvey, memberNeed, onHost } from '../coverage.ts'
+import { allOf, configAndStartTime, memberNeed, onHost } from '../coverage.ts'
 import { whyUnreported } from '../gaps.ts'
 import { diffRemedy } from '../host-remedies.ts'
-import { type Issue, memberRule, namesOf, type Rule, rule } from '../rule.ts'
+import { memberRule, type Rule, rule } from '../rule.ts'
 import { isEditedSince } from '../view.ts'
+import { nextStart } from './preflight.ts'
 
 const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak, or restore the previous file.`
 
@@ -18,74 +18,8 @@ const PROPOSAL_GRACE_MS = 5 * 60_000
 /** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
 const ANONYMOUS_VOLUME = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
 
-const wasConfigJudged = (answers: readonly Answer[]): boolean =>
-  answers.some(({ question, answer }) => question === 'config' && answer !== 'unknown')
-
-/** `stop` is set if even stopping the server would lose data. `starts` means that it would start despite the fault. */
-function faultIssue(member: ObservedMember, outcome: Extract<Answer, { answer: 'no' }>): Issue {
-  const { fault, problem: message, remedy, liveRemedy, starts, stop } = outcome
-  if (stop !== undefined) {
-    const evidence = { fault, safeToStop: false, onlyCopy: stop.isOnlyCopy }
-    return { member, severity: 'error', message, remedy, evidence, expectedInMaintenance: false }
-  }
-  return {
-    member,
-    severity: starts ? 'warning' : 'error',
-    message,
-    remedy: (commands) => `${liveRemedy?.(commands) ?? remedy}.`,
-    evidence: { fault },
-  }
-}
-
 export const NEXT_START_RULES: readonly Rule[] = [
-  rule({
-    code: 'health.next-start',
-    summary: 'A running member would lose data in a restart, or would not start, rejoin or serve.',
-    cause:
-      'Its zoo.cfg, server list, data directory or disk has changed since it was started, or its data files were deleted.',
-    evidence:
-      'The name of the fault, which --accept takes in a roll or a membership change. safeToStop is false if the server has more in memory than in its files.',
-    remedy:
-      'Correct the fault before the member restarts. If data files were deleted, do not stop it: run zkops data repair --remedy data.save-tree.',
-    source: 'the preflight, with exec or --local; see zkops help preflight',
-    needs: allOf(
-      hostSurvey,
-      memberNeed('process', (member, { nextStarts }) => wasConfigJudged(nextStarts?.get(memberKey(member)) ?? [])),
-    ),
-    perMember: true,
-    *check({ members, nextStarts }) {
-      const answersOf = (member: ObservedMember) => nextStarts?.get(memberKey(member)) ?? []
-      for (const member of members) {
-        for (const outcome of answersOf(member)) {
-          if (outcome.answer === 'no') yield faultIssue(member, outcome)
-        }
-      }
-
-      const undecidedAnswers = members
-        .map(answersOf)
-        .filter(wasConfigJudged)
-        .flat()
-        .filter(({ question, answer }) => question === 'data-directory' && answer === 'unknown')
-      if (undecidedAnswers.length > 0) {
-        yield {
-          severity: 'info',
-          message: `not checked whether the data survives a restart: ${unknownText(undecidedAnswers)}`,
-          remedy: "Let exec run as the server's user.",
-          evidence: { fault: 'moved-data' },
-        }
-      }
-
-      // Every member with quorum TLS has such an answer, because a health check makes no quorum handshake.
-      const tlsMembers = members.filter((member) => answersOf(member).some(({ question }) => question === 'quorum-tls'))
-      if (tlsMembers.length === 0) return
-      yield {
-        severity: 'info',
-        message: `not checked whether ${namesOf(tlsMembers)} could complete new quorum TLS handshakes`,
-        remedy: 'Check the certificates with "zkops health certs --quorum-tls".',
-        evidence: { fault: 'quorum-tls' },
-      }
-    },
-  }),
+  nextStart,
   memberRule({
     code: 'health.file-differs',
     summary: "A member's running settings differ from its configuration file.",

@@ -2,6 +2,7 @@
 
 import { memberName } from '../../../ensemble/overview.ts'
 import { stateOf } from '../../../net/observe/model.ts'
+import type { Finding } from '../../../support/finding.ts'
 import { inEnsemble, knownVoters, leaderNeed, reports } from '../coverage.ts'
 import { spreadOf } from '../data.ts'
 import { type Issue, isSustained, lowerSeverity, metric, type Rule, rounded, rule, severityOf } from '../rule.ts'
@@ -10,32 +11,28 @@ import type { HealthView } from '../view.ts'
 /** Returns the difference that the comparison of the members' data has confirmed, preferring one in the counts. */
 function confirmedDivergence({ data: comparison, members }: HealthView): Omit<Issue, 'severity'> | undefined {
   const differences = comparison?.findings.filter(({ severity }) => severity === 'error') ?? []
-  const [firstDifference] = differences
-  const divergentMembers = differences.flatMap(({ member }) => member ?? [])
+  const divergent = differences.flatMap(({ member }) => member ?? [])
   const countDifference = differences.find(({ code }) => code === 'divergence.counts')
-  if (countDifference === undefined) {
-    // If any member counts digest mismatches, health.digest-mismatches reports the difference instead of this rule.
-    if (firstDifference === undefined || members.some((member) => metric(member, 'digest_mismatches_count'))) {
-      return undefined
-    }
-    return {
-      message: firstDifference.message,
-      evidence: { divergent: divergentMembers, zxid: firstDifference.zxid, ...firstDifference.evidence },
-    }
+  if (countDifference !== undefined) {
+    const evidence = { divergent, ...countRange(countDifference), ...countDifference.evidence }
+    return { message: countDifference.message, evidence }
   }
-  const znodeCounts = (countDifference.evidence!.counts as readonly { readonly znodes: number }[]).map(
-    ({ znodes }) => znodes,
-  )
-  const min = Math.min(...znodeCounts)
-  const max = Math.max(...znodeCounts)
-  const evidence = {
-    divergent: divergentMembers,
-    least: min,
-    most: max,
-    percent: ((max - min) * 100) / max,
-    ...countDifference.evidence,
-  }
-  return { message: countDifference.message, evidence }
+
+  const [firstDifference] = differences
+  if (firstDifference === undefined) return undefined
+  // If any member counts digest mismatches, health.digest-mismatches reports the difference instead of this rule.
+  if (members.some((member) => metric(member, 'digest_mismatches_count'))) return undefined
+  const { message, zxid, evidence } = firstDifference
+  return { message, evidence: { divergent, zxid, ...evidence } }
+}
+
+/** The lowest and the highest znode count in a `divergence.counts` finding, and their difference in percent. */
+function countRange({ evidence }: Finding): { least: number; most: number; percent: number } {
+  const countsByMember = evidence!.counts as readonly { readonly znodes: number }[]
+  const znodeCounts = countsByMember.map(({ znodes }) => znodes)
+  const least = Math.min(...znodeCounts)
+  const most = Math.max(...znodeCounts)
+  return { least, most, percent: ((most - least) * 100) / most }
 }
 
 export const REPLICATION_RULES: readonly Rule[] = [

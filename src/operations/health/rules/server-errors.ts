@@ -7,25 +7,27 @@ import { counterGrowth, inEnsemble, reports } from '../coverage.ts'
 import { type Issue, memberRule, metric, type Rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-/**
- * Reports a difference that the comparison of the data has found. Healthy followers of a diverged leader count
- * mismatches too, so if the comparison names members, only those are reported, whichever member did the counting.
- * Otherwise each member whose own counter is above 0 is reported.
- */
+const hasCountedMismatches = (member: ObservedMember): boolean => Boolean(metric(member, 'digest_mismatches_count'))
+
+/** Reports a difference that the comparison of the data has found. `differences` must not be empty. */
 function confirmedMismatch(
   member: ObservedMember,
   differences: readonly Finding[],
   view: HealthView,
 ): Issue | undefined {
-  const key = memberKey(member)
-  const namesMembers = differences.some((finding) => finding.member !== undefined)
-  const difference = namesMembers ? differences.find((finding) => finding.member === key) : differences[0]
-  const membersToCheck = namesMembers ? view.members : [member]
-  const hasCountedMismatches = membersToCheck.some((witness) => metric(witness, 'digest_mismatches_count'))
-  if (difference === undefined || !hasCountedMismatches) return undefined
+  const isDivergentMemberKnown = differences.some((finding) => finding.member !== undefined)
+  if (!isDivergentMemberKnown) return hasCountedMismatches(member) ? divergenceIssue(differences[0]!, []) : undefined
 
-  const { message, zxid, evidence } = difference
-  return { severity: 'error', message, evidence: { zxid, ...evidence, divergent: namesMembers ? [key] : [] } }
+  // Healthy followers of a diverged leader count mismatches too, so only the members that the comparison names are
+  // reported, whichever member did the counting.
+  const key = memberKey(member)
+  const ownDifference = differences.find((finding) => finding.member === key)
+  if (ownDifference === undefined || !view.members.some(hasCountedMismatches)) return undefined
+  return divergenceIssue(ownDifference, [key])
+}
+
+function divergenceIssue({ message, zxid, evidence }: Finding, divergent: readonly string[]): Issue {
+  return { severity: 'error', message, evidence: { zxid, ...evidence, divergent } }
 }
 
 /** The member has counted mismatches that no comparison confirms. */

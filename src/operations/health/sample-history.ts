@@ -1,0 +1,95 @@
+/* Compares a member's current metrics and process with the sample that an earlier run has stored for it. */
+
+import { memberKey } from '../../ensemble/overview.ts'
+import type { Growth, HealthState, StoredSample } from '../../ensemble/state/state.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
+import type { HealthDetails } from './details.ts'
+
+export interface SampleHistory {
+  /** The member's last stored sample. It is from the previous run, unless the member did not respond then. */
+  lastSample(member: ObservedMember): (StoredSample & { readonly at: string }) | null
+  /** The age of that sample, or null if there is none. */
+  elapsedMs(member: ObservedMember): number | null
+  /** Whether the member has restarted or left an election since that sample. Either resets its uptime. */
+  hasNewRole(member: ObservedMember): boolean
+  /** Whether its host shows a process that was started since that sample. */
+  hasNewProcess(member: ObservedMember): boolean
+  /** The stored process, unless the host shows another. */
+  knownProcess(member: ObservedMember): StoredSample['process']
+  /** The time of that sample, as a phrase for messages. */
+  since(member: ObservedMember): string
+  /** The growth of a counter since that sample. Null if there is no earlier value or the process has restarted. */
+  delta(member: ObservedMember, name: string): number | null
+  /** The growth within the last `ms`. It is never extrapolated, however short the time between runs was. */
+  within(member: ObservedMember, name: string, ms: number): number | null
+  /** The growth in earlier runs within the last `ms`. Available only for counters in a rule's `counts`. */
+  pastGrowth(member: ObservedMember, name: string, ms: number): readonly Growth[]
+}
+
+/** The start time of a process is derived from the boot time, which is rounded. */
+const START_JITTER_MS = 2000
+
+/** `before` is the state of the previous run, and `hostFacts` is what the members' hosts show at `now`. */
+export function sampleHistory(before: HealthState | null, now: Date, hostFacts: HealthDetails['local']): SampleHistory {
+  const msSince = (timestamp: string): number => now.getTime() - Date.parse(timestamp)
+
+  function lastSample(member: ObservedMember): ReturnType<SampleHistory['lastSample']> {
+    const sample = before?.members[memberKey(member)]
+    return before === null || sample === undefined ? null : { at: before.at, ...sample }
+  }
+
+  function elapsedMs(member: ObservedMember): number | null {
+    const sample = lastSample(member)
+    return sample === null ? null : msSince(sample.at)
+  }
+
+  function hasNewRole(member: ObservedMember): boolean {
+    const uptimeMs = member.answer?.metrics.get('uptime')
+    return uptimeMs != null && uptimeMs < (elapsedMs(member) ?? 0)
+  }
+
+  /** The start time of the member's process, if that is known to be another process than the stored one. */
+  function replacementStartMs(member: ObservedMember): number | null {
+    const startedAtMs = hostFacts.get(memberKey(member))?.startedAtMs
+    const storedStartMs = lastSample(member)?.process?.startedAtMs
+    if (startedAtMs == null || storedStartMs == null) return null
+    return Math.abs(startedAtMs - storedStartMs) > START_JITTER_MS ? startedAtMs : null
+  }
+
+  function hasNewProcess(member: ObservedMember): boolean {
+    const startedAtMs = replacementStartMs(member)
+    return startedAtMs !== null && startedAtMs > Date.parse(lastSample(member)!.at) - START_JITTER_MS
+  }
+
+  function knownProcess(member: ObservedMember): StoredSample['process'] {
+    return replacementStartMs(member) === null ? lastSample(member)?.process : undefined
+  }
+
+  function since(member: ObservedMember): string {
+    const at = lastSample(member)?.at
+    return at === before?.at ? 'since the previous run' : `since ${at}`
+  }
+
+  function delta(member: ObservedMember, name: string): number | null {
+    const currentValue = member.answer?.metrics.get(name)
+    const previousValue = lastSample(member)?.metrics[name]
+    if (currentValue === undefined || previousValue === undefined) return null
+    const wasReset = currentValue < previousValue
+    return wasReset ? null : currentValue - previousValue
+  }
+
+  function within(member: ObservedMember, name: string, ms: number): number | null {
+    const increase = delta(member, name)
+    if (increase === null) return null
+    const earlierIncrease = pastGrowth(member, name, ms).reduce((sum, { by }) => sum + by, 0)
+    // If the last sample is older than the window, only the window's share of the increase counts.
+    return earlierIncrease + (increase * ms) / Math.max(ms, elapsedMs(member) ?? 0)
+  }
+
+  function pastGrowth(member: ObservedMember, name: string, ms: number): readonly Growth[] {
+    const storedGrowth = lastSample(member)?.grown?.[name] ?? []
+    return storedGrowth.filter((growth) => msSince(growth.since) <= ms)
+  }
+
+  return { lastSample, elapsedMs, hasNewRole, hasNewProcess, knownProcess, since, delta, within, pastGrowth }
+}
