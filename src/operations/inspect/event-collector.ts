@@ -20,54 +20,81 @@ export interface HistoryScope extends HistoryOptions {
   readonly toZxid: bigint | null
 }
 
-interface EventCollector {
-  add(event: AppEvent, tracker: Tracker): void
-  result(): { readonly events: readonly AppEvent[]; readonly omitted: number; readonly locks: readonly LockTotals[] }
+interface CollectedEvents {
+  readonly events: readonly AppEvent[]
+  readonly omitted: number
+  readonly locks: readonly LockTotals[]
 }
 
 /** Events are kept beyond the limit, to replace those of applications that are not confirmed. */
 const MIN_RESERVE_EVENTS = 500
 
-/** Retains the newest events. They are filtered last, because a tracker can confirm an application only at the end. */
-export function eventCollector(scope: HistoryScope): EventCollector {
-  const { limit } = scope
-  const reserve = limit + MIN_RESERVE_EVENTS
-  const retainedCount = limit + reserve
-  // Trimming copies the list, so it waits until another reserve has accumulated.
-  const trimThreshold = retainedCount + reserve
-  const counter = new LockCounter()
-  const counts = new Map<Tracker, Map<string, number>>()
-  let recentEvents: { readonly event: AppEvent; readonly tracker: Tracker }[] = []
-  let lockTracker: Tracker | undefined
-  const confirms = (tracker: Tracker, path: string): boolean => tracker.confirms?.(path) ?? true
-  return {
-    add(event, tracker) {
-      if (!isInScope(event, scope)) return
-      if (event.role === 'holder') {
-        lockTracker = tracker
-        counter.add(event)
+/**
+ * A tracker emits events for every path that may belong to its application, and can confirm a path only at the end of
+ * the replay. The events are therefore counted by path, and filtered last.
+ */
+export class EventCollector {
+  readonly #scope: HistoryScope
+  readonly #lockCounter = new LockCounter()
+  /** The number of events by tracker and path, including those that were trimmed. */
+  readonly #counts = new Map<Tracker, Map<string, number>>()
+  #recentEvents: { readonly event: AppEvent; readonly tracker: Tracker }[] = []
+  /** The source of the events in the lock counter. */
+  #lockTracker: Tracker | undefined
+
+  constructor(scope: HistoryScope) {
+    this.#scope = scope
+  }
+
+  add(event: AppEvent, tracker: Tracker): void {
+    if (!isInScope(event, this.#scope)) return
+    if (event.role === 'holder') {
+      this.#lockTracker = tracker
+      this.#lockCounter.add(event)
+    }
+    this.#count(tracker, event.path)
+    this.#recentEvents.push({ event, tracker })
+    this.#trim()
+  }
+
+  result(): CollectedEvents {
+    const confirmedEvents = this.#recentEvents
+      .filter(({ event, tracker }) => confirms(tracker, event.path))
+      .map(({ event }) => event)
+    const events = confirmedEvents.slice(Math.max(0, confirmedEvents.length - this.#scope.limit))
+    const omitted = this.#confirmedCount() - events.length
+    const locks = this.#lockCounter.totals().filter(({ path }) => confirms(this.#lockTracker!, path))
+    return { events, omitted, locks }
+  }
+
+  #count(tracker: Tracker, path: string): void {
+    const byPath = this.#counts.get(tracker) ?? new Map<string, number>()
+    byPath.set(path, (byPath.get(path) ?? 0) + 1)
+    this.#counts.set(tracker, byPath)
+  }
+
+  /** Drops the oldest events. That copies the list, so it waits until a second reserve has accumulated. */
+  #trim(): void {
+    const { limit } = this.#scope
+    const reserve = limit + MIN_RESERVE_EVENTS
+    const retainedCount = limit + reserve
+    if (this.#recentEvents.length > retainedCount + reserve) {
+      this.#recentEvents = this.#recentEvents.slice(-retainedCount)
+    }
+  }
+
+  #confirmedCount(): number {
+    let total = 0
+    for (const [tracker, byPath] of this.#counts) {
+      for (const [path, count] of byPath) {
+        if (confirms(tracker, path)) total += count
       }
-      const byPath = counts.get(tracker) ?? new Map<string, number>()
-      counts.set(tracker, byPath.set(event.path, (byPath.get(event.path) ?? 0) + 1))
-      recentEvents.push({ event, tracker })
-      if (recentEvents.length > trimThreshold) recentEvents = recentEvents.slice(-retainedCount)
-    },
-    result() {
-      const confirmedEvents = recentEvents
-        .filter(({ event, tracker }) => confirms(tracker, event.path))
-        .map(({ event }) => event)
-      const events = confirmedEvents.slice(Math.max(0, confirmedEvents.length - limit))
-      let total = 0
-      for (const [tracker, byPath] of counts) {
-        for (const [path, count] of byPath) {
-          if (confirms(tracker, path)) total += count
-        }
-      }
-      const locks = counter.totals().filter(({ path }) => confirms(lockTracker!, path))
-      return { events, omitted: total - events.length, locks }
-    },
+    }
+    return total
   }
 }
+
+const confirms = (tracker: Tracker, path: string): boolean => tracker.confirms?.(path) ?? true
 
 function isInScope(event: AppEvent, { kind, root = '/', sinceMs, includes }: HistoryScope): boolean {
   if (kind !== undefined && event.kind !== kind) return false

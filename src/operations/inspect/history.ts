@@ -21,7 +21,7 @@ import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
 import { type OfflineTree, openOfflineTree } from '../../znodes/offline.ts'
-import { eventCollector, type HistoryScope } from './event-collector.ts'
+import { EventCollector, type HistoryScope } from './event-collector.ts'
 
 export interface History {
   /** @description The first transaction that was replayed; null if there is none. */
@@ -53,7 +53,7 @@ export async function readHistory(input: DataInput, scope: HistoryScope): Promis
 
   const report = new Report()
   const trackers = trackersFor(scope.kind, scope.root)
-  const events = eventCollector(scope)
+  const events = new EventCollector(scope)
   const findings: Finding[] = []
   const range: { fromZxid: bigint | null; toZxid: bigint | null } = { fromZxid: null, toZxid: null }
   const lastZxid = scope.toZxid ?? undefined
@@ -74,7 +74,7 @@ export async function readHistory(input: DataInput, scope: HistoryScope): Promis
         const interruptsReplay = range.toZxid !== null
         if (interruptsReplay) complete = false
         const start = await startingTree(input, zxid, lastZxid)
-        segment = await startSegment(start, zxid, startReplay(trackers, events.add), report)
+        segment = await startSegment(start, zxid, startReplay(trackers, events.add.bind(events)), report)
       }
       if (zxid <= segment.after) continue
       segment.replay.apply(txnAt(part, row))

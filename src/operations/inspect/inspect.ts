@@ -14,9 +14,19 @@ import type { Skip, TreeSource } from '../../znodes/source.ts'
 import type { HistoryOptions } from './event-collector.ts'
 import type { History, HistoryResult } from './history.ts'
 
-export type InspectInput =
-  | { readonly tree: Omit<TreeOptions, 'signal' | 'progress'>; readonly history: HistoryOptions | undefined }
-  | { readonly live: LiveOptions; readonly context: LiveContext; readonly sync: boolean; readonly heavy: boolean }
+interface OfflineInput {
+  readonly tree: Omit<TreeOptions, 'signal' | 'progress'>
+  readonly history: HistoryOptions | undefined
+}
+
+interface LiveInput {
+  readonly live: LiveOptions
+  readonly context: LiveContext
+  readonly sync: boolean
+  readonly heavy: boolean
+}
+
+export type InspectInput = OfflineInput | LiveInput
 
 export interface InspectOptions extends TaskContext {
   readonly input: InspectInput
@@ -77,18 +87,32 @@ export async function inspect<Entry>(
   options: InspectOptions,
   inspector: Inspector<Entry>,
 ): Promise<InspectionResult<Entry>> {
-  const { input, root = '/', signal, progress } = options
-  if ('live' in input) {
-    const { withLiveTree } = await import('../../znodes/live/source.ts')
-    const lookUp: SessionLookup = async (paths, report) => {
-      const { liveSessions } = await import('./clients.ts')
-      return liveSessions({ ...input, signal }, paths, report)
-    }
-    return withLiveTree(input.live, input.context, { path: root, sync: input.sync, progress }, (source) =>
-      inspectSource(source, root, inspector, lookUp),
-    )
-  }
+  const { input } = options
+  return 'live' in input ? inspectLive(input, options, inspector) : inspectOffline(input, options, inspector)
+}
 
+async function inspectLive<Entry>(
+  input: LiveInput,
+  options: InspectOptions,
+  inspector: Inspector<Entry>,
+): Promise<InspectionResult<Entry>> {
+  const { root = '/', signal, progress } = options
+  const { withLiveTree } = await import('../../znodes/live/source.ts')
+  const lookUp: SessionLookup = async (paths, report) => {
+    const { liveSessions } = await import('./clients.ts')
+    return liveSessions({ ...input, signal }, paths, report)
+  }
+  return withLiveTree(input.live, input.context, { path: root, sync: input.sync, progress }, (source) =>
+    inspectSource(source, root, inspector, lookUp),
+  )
+}
+
+async function inspectOffline<Entry>(
+  input: OfflineInput,
+  options: InspectOptions,
+  inspector: Inspector<Entry>,
+): Promise<InspectionResult<Entry>> {
+  const { root = '/', signal, progress } = options
   const { openInput } = await import('../../input/open.ts')
   const { openOfflineTree } = await import('../../znodes/offline.ts')
   const tree = await openInput({ ...input.tree, history: input.history, signal, progress }, 'tree')
@@ -135,9 +159,7 @@ async function inspectSource<Entry>(
   } else {
     for (const path of survey.unreadable) report.unreadable(path)
     entries = await inspector.read(survey, report, async (applications) => {
-      const paths = applications
-        .filter(({ kind }) => kind === 'locks' || kind === 'elections')
-        .flatMap(({ subtrees }) => subtrees.map(({ path }) => path))
+      const paths = lockAndElectionPaths(applications)
       const sessions = paths.length === 0 ? NO_SESSIONS : await lookUp(paths, report)
       return { values: survey.values, report, sessions, nowMs, serverPath: source.serverPath, stat: source.stat }
     })
@@ -156,6 +178,13 @@ async function inspectSource<Entry>(
     entries,
     findings: [...report.findings(), ...sourceFindings].sort(bySeverity),
   }
+}
+
+/** Sessions are looked up only for these paths. */
+function lockAndElectionPaths(applications: readonly Application[]): readonly string[] {
+  return applications
+    .filter(({ kind }) => kind === 'locks' || kind === 'elections')
+    .flatMap(({ subtrees }) => subtrees.map(({ path }) => path))
 }
 
 function reportNoRoot(source: TreeSource, root: string, report: Report): void {

@@ -9,6 +9,12 @@ import { type InspectInput, type InspectionResult, type InspectOptions, inspectK
 /** Matches CLUSTER/collections and CLUSTER/collections/NAME. */
 const COLLECTIONS_PATH = /^(.*)\/collections(?:\/[^/]+)?$/
 
+/** The collections at or below `root`, and the cluster that they belong to. */
+interface Selection {
+  readonly root: string
+  readonly clusterPath: string
+}
+
 /**
  * A collection can only be checked with its cluster. If the root is `collections` or one collection, the enclosing
  * cluster is therefore inspected, and the result is narrowed to the root.
@@ -19,33 +25,47 @@ export async function inspectSolr(options: InspectOptions): Promise<InspectionRe
   if (clusterPrefix === undefined) return inspectKind('solr', options)
   // The prefix is empty for a cluster at the top of the tree.
   const clusterPath = clusterPrefix || '/'
-  const isSelected = (path: string): boolean => path === clusterPath || isWithin(path, root)
+  const selection = { root, clusterPath }
 
-  const input = withHistoryFilter(options.input, isSelected)
+  const input = withHistoryFilter(options.input, selection)
   const result = await inspectKind('solr', { ...options, input, root: clusterPath })
-  const entries = result.entries.flatMap((entry) => {
-    const collections = entry.collections?.filter(({ path }) => isSelected(path)) ?? null
-    // The cluster is hidden if none of its collections is selected. It stays if it has no list of them (null).
-    const isShown = entry.path === clusterPath ? collections?.length !== 0 : isSelected(entry.path)
-    return isShown ? [{ ...entry, collections }] : []
-  })
-
-  const isRelevant = ({ code, path = root }: Finding): boolean => {
-    if (isSelected(path) || isWithin(root, path)) return true
-    if (code.startsWith('solr.')) return false
-    // An unreadable znode outside the collections, such as live_nodes, also affects the selected collection.
-    return !isWithin(path, childPath(clusterPath, 'collections'))
-  }
-  const report = new Report()
-  if (entries.length === 0 && result.entries.some(({ path }) => path === clusterPath)) {
-    report.add('inspect.no-root', 'info', `the Solr cluster at ${clusterPath} has no collection at ${root}`, {
-      path: root,
-    })
-  }
-  return { ...result, root, entries, findings: [...result.findings.filter(isRelevant), ...report.findings()] }
+  const entries = result.entries.flatMap((cluster) => narrowCluster(cluster, selection) ?? [])
+  const findings = result.findings.filter((finding) => isRelevant(finding, selection))
+  const clusterExists = result.entries.some(({ path }) => path === clusterPath)
+  if (clusterExists && entries.length === 0) findings.push(...noCollectionFindings(selection))
+  return { ...result, root, entries, findings }
 }
 
-function withHistoryFilter(input: InspectInput, isSelected: (path: string) => boolean): InspectInput {
-  if ('tree' in input && input.history) return { ...input, history: { ...input.history, includes: isSelected } }
-  return input
+function isSelected(path: string, { root, clusterPath }: Selection): boolean {
+  return path === clusterPath || isWithin(path, root)
+}
+
+function withHistoryFilter(input: InspectInput, selection: Selection): InspectInput {
+  if (!('tree' in input) || !input.history) return input
+  return { ...input, history: { ...input.history, includes: (path) => isSelected(path, selection) } }
+}
+
+/** Keeps only the selected collections. Returns undefined if the cluster is not to be shown. */
+function narrowCluster(cluster: SolrCluster, selection: Selection): SolrCluster | undefined {
+  if (!isSelected(cluster.path, selection)) return undefined
+  const collections = cluster.collections?.filter(({ path }) => isSelected(path, selection)) ?? null
+  const isKnownEmpty = collections !== null && collections.length === 0
+  if (cluster.path === selection.clusterPath && isKnownEmpty) return undefined
+  return { ...cluster, collections }
+}
+
+function isRelevant({ code, path }: Finding, selection: Selection): boolean {
+  if (path === undefined || isSelected(path, selection)) return true
+  const concernsAncestor = isWithin(selection.root, path)
+  if (concernsAncestor) return true
+  if (code.startsWith('solr.')) return false
+  // An unreadable znode outside the collections, such as live_nodes, also affects the selected collection.
+  return !isWithin(path, childPath(selection.clusterPath, 'collections'))
+}
+
+function noCollectionFindings({ root, clusterPath }: Selection): readonly Finding[] {
+  const report = new Report()
+  const message = `the Solr cluster at ${clusterPath} has no collection at ${root}`
+  report.add('inspect.no-root', 'info', message, { path: root })
+  return report.findings()
 }
