@@ -13,7 +13,7 @@ import { maxOf } from '../../support/bigint.ts'
 import { type Loss, type Refusal, refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
-import type { MemberSite } from '../install/members.ts'
+import type { MemberSite } from '../install/member-site.ts'
 
 /** Covers the small files and the undo bundle. */
 const OVERHEAD_BYTES = 1 << 20

@@ -1,6 +1,6 @@
 /* The input of the rules: the current ensemble, the state of the previous run, and the inventory's expectations. */
 
-import type { Target } from '../../ensemble/inventory/target.ts'
+import type { Target } from '../../config/inventory/target.ts'
 import type { CommandTarget } from '../../ensemble/member-command.ts'
 import type { Overview } from '../../ensemble/overview.ts'
 import type { RemedyTarget } from '../../ensemble/remedies.ts'

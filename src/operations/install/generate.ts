@@ -3,30 +3,20 @@
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { inventoryChange, inventoryPhases, requireInventory, updatedInventory } from '../../change/install/inventory.ts'
 import { CONTINUED, type Job, jobChange, type Phase, phase, unfinishedJob } from '../../change/install/job.ts'
+import type { ServerWork } from '../../change/install/servers.ts'
 import { inTurn, onEach, sitesName } from '../../change/install/site.ts'
 import type { Target } from '../../config/inventory/target.ts'
-import { DEBIAN_HOME } from '../../config/jvm-env.ts'
-import { DEFAULT_RELEASE_LINE, releaseOf } from '../../config/release.ts'
 import { throughExec } from '../../net/remote/command.ts'
 import { type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { plural } from '../../support/plural.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { call } from '../../support/shell-words.ts'
 import { type Generated, type GenerateOptions, planGenerate } from '../config/generate/generate.ts'
-import { APACHE_LAUNCHER, DEFAULT_HOME } from '../config/generate/service.ts'
 import { unitOf } from '../config/joiner/unit-names.ts'
+import { detectedOptions } from './detect-options.ts'
 import { hostNotes } from './host-notes.ts'
-import {
-  checkPaths,
-  containerRefusal,
-  examineHost,
-  factsOf,
-  hostsRefusal,
-  type InstallOptions,
-  type NewServer,
-  platformRefusal,
-  serverWork,
-} from './hosts.ts'
+import { checkPaths, containerRefusal, hostsRefusal, platformRefusal } from './host-refusals.ts'
+import { examineHost, factsOf, type InstallOptions, type NewServer, serverWork } from './hosts.ts'
 import { inventoryUpdate } from './inventory-update.ts'
 import { installEmpty, installText, startPhase } from './steps.ts'
 import { verifyInstalled } from './verify.ts'
@@ -37,6 +27,9 @@ const KIND = 'config generate'
  * was never installed, but here all hosts are known to be empty. Copying myid gives it the right owner.
  */
 const FIRST_VOTE = '[ ! -e initialize ] || cp -pL "$data/myid" "$logs/initialize"'
+
+/** After an interruption, a `retried` installation is done again, and a `continued` one only starts the servers. */
+type Attempt = 'first' | 'retried' | 'continued'
 
 /** Throws `usage` and `input.*`. */
 export async function planInstalled(options: GenerateOptions, install: InstallOptions): Promise<Generated> {
@@ -51,10 +44,7 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
     diffs: [],
     next: [],
   })
-  const platform = options.extras.find((extra) => extra === 'compose' || extra === 'kubernetes')
-  const earlyRefusal = platform
-    ? containerRefusal(platform === 'kubernetes')
-    : (platformRefusal(target.servers) ?? change.refused)
+  const earlyRefusal = deploymentRefusal(options, target) ?? change.refused
   if (earlyRefusal !== null) return refuse(earlyRefusal)
 
   const update = inventoryUpdate(target, installers, release, options.superuser)
@@ -67,27 +57,14 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   const key = sha256(JSON.stringify(generated.members))
   const attempt = await attemptOf(target, key, servers)
   const isContinued = attempt === 'continued'
-  // The files that an interrupted attempt has left do not make a host count as in use.
-  const isLeftover = (server: NewServer): boolean => attempt !== 'first' && hasOwnId(server)
-  const hostRefusal =
-    inUseRefusal(
-      servers.filter((server) => !isLeftover(server)),
-      target,
-    ) ??
-    tlsRefusal(target, servers) ??
-    hostsRefusal(servers, { releases: [release.name], snapshotBytes: 0 }, (server) =>
-      isLeftover(server) ? 'leftover' : 'empty',
-    )
+  const hostRefusal = unfitHostRefusal(servers, target, release.name, attempt)
   if (hostRefusal !== null) return refuse(hostRefusal)
   const paths = await checkPaths(servers, work)
 
   const phases: Phase[] = []
   const fileCount = change.plan.steps.length
   if (fileCount > 0) phases.push(phase('write', options.output!, plural(fileCount, 'file'), change.apply))
-  if (!isContinued) {
-    const installAll = () => inTurn(servers, (server) => installEmpty(server, work, FIRST_VOTE))
-    phases.push(phase('install', sitesName(servers), [...new Set(servers.map(installText))].join('; '), installAll))
-  }
+  if (!isContinued) phases.push(installPhase(servers, work))
   phases.push(...inventoryPhases(target, update, 'record the paths and commands'))
   phases.push(startPhase(servers, work, { mayRun: isContinued }))
 
@@ -105,14 +82,37 @@ export async function planInstalled(options: GenerateOptions, install: InstallOp
   return refused === null ? { ...generated, change: jobChange(job, null, work) } : refuse(refused)
 }
 
+/** Refuses members that zkops cannot create, according to the requested files or the inventory. */
+function deploymentRefusal({ extras }: GenerateOptions, target: Target): Refusal | null {
+  const platform = extras.find((extra) => extra === 'compose' || extra === 'kubernetes')
+  return platform === undefined ? platformRefusal(target.servers) : containerRefusal(platform === 'kubernetes')
+}
+
+function unfitHostRefusal(
+  servers: readonly NewServer[],
+  target: Target,
+  release: string,
+  attempt: Attempt,
+): Refusal | null {
+  // The files that an interrupted attempt has left do not make a host count as in use.
+  const occupancyOf = (server: NewServer) => (attempt !== 'first' && hasOwnId(server) ? 'leftover' : 'empty')
+  const expectedEmpty = servers.filter((server) => occupancyOf(server) === 'empty')
+  return (
+    inUseRefusal(expectedEmpty, target) ??
+    tlsRefusal(target, servers) ??
+    hostsRefusal(servers, { releases: [release], snapshotBytes: 0 }, occupancyOf)
+  )
+}
+
+function installPhase(servers: readonly NewServer[], work: ServerWork): Phase {
+  const detail = [...new Set(servers.map(installText))].join('; ')
+  const installAll = () => inTurn(servers, (server) => installEmpty(server, work, FIRST_VOTE))
+  return phase('install', sitesName(servers), detail, installAll)
+}
+
 const hasOwnId = (server: NewServer): boolean => factsOf(server)?.myid === server.executor.id
 
-/** After an interruption, a `retried` installation is done again, and a `continued` one only starts the servers. */
-async function attemptOf(
-  target: Target,
-  key: string,
-  servers: readonly NewServer[],
-): Promise<'first' | 'retried' | 'continued'> {
+async function attemptOf(target: Target, key: string, servers: readonly NewServer[]): Promise<Attempt> {
   const earlier = await unfinishedJob(target)
   // Without a transaction log, nothing can be lost, and the hosts may have changed since the journal was written.
   if (earlier?.kind === KIND && !servers.some((server) => factsOf(server)?.hasLogs)) return 'retried'
@@ -154,65 +154,4 @@ function undoCommand({ executor, service, needs: { unit, dataDir, logDir } }: Ne
   const disable = unit === null ? [] : [call('systemctl', 'disable', unit)]
   const commands = [...disable, ...[...new Set([dataDir, logDir])].map(rename)]
   return `${service!.stop.text} && ${throughExec(commands.join(' && '), executor.exec, executor).text}`
-}
-
-/** Returns one option whose default does not match the hosts, with the value that they need. */
-function detectedOptions(
-  options: GenerateOptions,
-  target: Target,
-  servers: readonly NewServer[],
-): Partial<GenerateOptions> | undefined {
-  return (
-    detectedLauncher(options, servers) ??
-    detectedJavaHomes(options, servers) ??
-    detectedRelease(options, target, servers)
-  )
-}
-
-/** If no host has the default start script, selects the one that they have in common. */
-function detectedLauncher(
-  options: GenerateOptions,
-  servers: readonly NewServer[],
-): Partial<GenerateOptions> | undefined {
-  const hosts = servers.map(factsOf)
-  const usesDefault = options.zookeeperHome === DEFAULT_HOME && options.kafkaLauncher === undefined
-  const lacksDefault = usesDefault && servers.every((server) => server.needs.unit && factsOf(server)?.lacksLauncher)
-  const launcher = lacksDefault ? commonLauncher(hosts.map((host) => host!.launchers)) : undefined
-  if (launcher?.endsWith(APACHE_LAUNCHER)) return { zookeeperHome: launcher.slice(0, -APACHE_LAUNCHER.length) }
-  return launcher === undefined ? undefined : { kafkaLauncher: launcher }
-}
-
-function detectedJavaHomes(
-  options: GenerateOptions,
-  servers: readonly NewServer[],
-): Partial<GenerateOptions> | undefined {
-  const javaHomes = new Map<number, string>()
-  for (const server of servers) {
-    const home = factsOf(server)?.javaHome
-    if (home !== undefined) javaHomes.set(server.executor.id, home)
-  }
-  // Debian's launcher ignores JAVA_HOME.
-  if (javaHomes.size > 0 && options.javaHomes === undefined && options.zookeeperHome !== DEBIAN_HOME) {
-    return { javaHomes }
-  }
-  return undefined
-}
-
-/** If no release was specified, selects the release line that all hosts have, unless it is the default. */
-function detectedRelease(
-  options: GenerateOptions,
-  target: Target,
-  servers: readonly NewServer[],
-): Partial<GenerateOptions> | undefined {
-  const [line, ...others] = new Set(servers.map((server) => releaseOf(factsOf(server)?.releases[0] ?? '')?.line))
-  const needsRelease = (options.zookeeper ?? target.zookeeper) === null && line !== DEFAULT_RELEASE_LINE
-  return needsRelease && line !== undefined && others.length === 0 ? { zookeeper: line } : undefined
-}
-
-/** The start script that all hosts have, unless there is a choice. ZooKeeper's own takes precedence over Kafka's. Pure. */
-export function commonLauncher(launchersByHost: readonly (readonly string[])[]): string | undefined {
-  const common = launchersByHost[0]!.filter((path) => launchersByHost.every((paths) => paths.includes(path)))
-  const apache = common.filter((path) => path.endsWith(APACHE_LAUNCHER))
-  const [launcher, ...others] = apache.length > 0 ? apache : common
-  return others.length === 0 ? launcher : undefined
 }

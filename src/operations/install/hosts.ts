@@ -1,17 +1,17 @@
-/* The checks of the hosts on which a plan installs servers. */
+/*
+ * Examines the hosts on which a plan installs servers. An installer has the generated files of one server. They
+ * determine what the server needs, and a survey through `exec` shows what the host has. host-refusals.ts compares both.
+ */
 
-import { posix } from 'node:path'
 import {
   queryServer,
   type ServerWork,
   type ServiceSite,
-  serviceRefusal,
   withService,
   withUnitCommands,
 } from '../../change/install/servers.ts'
 import { idOfSite, siteName } from '../../change/install/site.ts'
 import { movePods } from '../../change/pods/supervisor.ts'
-import { UNREACHED } from '../../change/restart/state-text.ts'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, loadMember } from '../../config/files/load.ts'
 import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
@@ -19,17 +19,10 @@ import type { LiveOptions, Target } from '../../config/inventory/target.ts'
 import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
-import type { PathMember } from '../../ensemble/network/model.ts'
-import { faultsText, probePaths, uncheckedText } from '../../ensemble/network/paths.ts'
-import { isUnreached } from '../../ensemble/outage.ts'
-import { type HostNeeds, newHostRefusal, type Occupancy, requiredPorts } from '../../ensemble/preflight/new-host.ts'
+import { type HostNeeds, requiredPorts } from '../../ensemble/preflight/new-host.ts'
 import { securityFiles, servesClientTls } from '../../ensemble/preflight/start-files.ts'
 import { type HostRequest, type NewHost, surveyNewHost } from '../../ensemble/survey/new-host.ts'
-import { entersContainer } from '../../ensemble/verify-executors.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
-import { SUDO_EXEC } from '../../net/remote/command.ts'
-import { type Refusal, refusal } from '../../support/change.ts'
-import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import {
   CONFIG_NAME,
@@ -62,8 +55,6 @@ export interface InstallOptions extends TaskContext {
   readonly acceptsMixed?: boolean
 }
 
-const POD_PLACEHOLDER = /\{(pod|ordinal)\}/
-const KUBERNETES_EXEC = /\b(kubectl|oc) |\{pod\}/
 /** Captures the absolute path of zkServer.sh in a command. */
 const LAUNCHER_PATH = /(?:^|[\s'"])(\/[^\s'"]+\/zkServer\.sh)/
 
@@ -78,21 +69,6 @@ export function serverWork(
 ): ServerWork {
   const work = { target, waitMs: waitMs ?? WAIT_MS + loadMs(bytes), signal, progress, loggedCause }
   return hold ? { ...work, movePods: (verb, sites) => movePods(verb, sites.map(idOfSite), work) } : work
-}
-
-/** Refuses servers that zkops cannot create. */
-export function platformRefusal(servers: readonly InventoryServer[]): Refusal | null {
-  const containerServer = servers.find(({ exec }) => entersContainer(exec) || POD_PLACEHOLDER.test(exec ?? ''))
-  if (containerServer !== undefined) return containerRefusal(KUBERNETES_EXEC.test(containerServer.exec!))
-  const executor = servers.find(({ exec }) => exec === null)
-  const advice = `Pass --connect ssh://HOST --sudo, or set it for the ensemble in zkops.yaml, as in "${SUDO_EXEC}"`
-  return executor === undefined ? null : refusal('no-executor', `${siteName({ executor })} has no exec. ${advice}`)
-}
-
-export function containerRefusal(isPod: boolean): Refusal {
-  const platform = isPod ? 'Kubernetes' : 'Compose or Docker'
-  const guide = isPod ? 'resize-a-statefulset' : 'templates'
-  return refusal('other-command', `${platform} creates the members, so --install cannot. See: zkops help ${guide}`)
 }
 
 /** The server that the target lists under this id, with its commands. `unit` is null unless systemd starts it. */
@@ -154,17 +130,9 @@ function hostNeeds(
   work: ServerWork,
 ) {
   const { executor, unit } = site
-  const { files, line, confDir, origin } = installer
-  const passwordSettings = [...config.settings.values()].filter(({ key }) => key.endsWith('.passwordPath'))
+  const { line, origin } = installer
   // `origin` is set if the installer copies an existing member's setup, whose requirements then apply.
   const requires = unit === null && origin === undefined ? commandRequirements(executor) : installer.requires
-  const ownFiles = [
-    ...securityFiles({ config }, release),
-    ...passwordSettings.map(({ value }) => value),
-    ...requires.ownFiles,
-  ]
-  // A path with a variable or a systemd specifier cannot be looked up.
-  const isLiteral = (path: string): boolean => /^\/[^$%]*$/.test(path)
   return {
     ...installer,
     ...requires,
@@ -172,9 +140,7 @@ function hostNeeds(
     name: siteName(site),
     unit,
     hasPeersConfDir: origin?.hasConfDir ?? false,
-    ownFiles: [...new Set(ownFiles)].filter(
-      (path) => isLiteral(path) && !files.some(({ name }) => path === `${confDir}/${name}`),
-    ),
+    ownFiles: filesExpectedOnHost(installer, config, release, requires),
     serviceFiles: requires.serviceFiles.filter(isLiteral),
     destinations: [...installer.destinations.keys()].filter(
       (path) => unit !== null || !path.startsWith(UNIT_DIRECTORY),
@@ -184,6 +150,26 @@ function hostNeeds(
       isLocalHost(executor.host) ||
       work.target.servers.some(({ id, host }) => id !== executor.id && host === executor.host),
   }
+}
+
+/** A path with a variable or a systemd specifier cannot be looked up. */
+const isLiteral = (path: string): boolean => /^\/[^$%]*$/.test(path)
+
+/** The files that the server reads, such as key stores and passwords, and that the installer does not provide. */
+function filesExpectedOnHost(
+  { files, confDir }: Installer,
+  config: Member,
+  release: Release,
+  requires: Requirements,
+): string[] {
+  const passwordSettings = [...config.settings.values()].filter(({ key }) => key.endsWith('.passwordPath'))
+  const paths = [
+    ...securityFiles({ config }, release),
+    ...passwordSettings.map(({ value }) => value),
+    ...requires.ownFiles,
+  ]
+  const isProvided = (path: string): boolean => files.some(({ name }) => path === `${confDir}/${name}`)
+  return [...new Set(paths)].filter((path) => isLiteral(path) && !isProvided(path))
 }
 
 /** A command of the inventory starts the server in place of the generated unit, and chooses its own Java. */
@@ -196,78 +182,3 @@ const wasSurveyed = (host: NewServer['host']): host is NewHost => typeof host !=
 
 /** Undefined if the host was not reached. */
 export const factsOf = ({ host }: NewServer): NewHost | undefined => (wasSurveyed(host) ? host : undefined)
-
-/** Names every host that fails. */
-export function hostsRefusal(
-  servers: readonly NewServer[],
-  wanted: Pick<HostNeeds, 'releases' | 'snapshotBytes'>,
-  expected: (server: NewServer) => Occupancy,
-): Refusal | null {
-  // The server id stands in for an unknown host identity, so that such a host matches no other.
-  const placeOf = (server: NewServer): string => `${factsOf(server)?.identity || server.executor.id} ${server.dataDir}`
-  const refusalOf = (server: NewServer): Refusal | null => {
-    const { name } = server.needs
-    const firstAtPlace = servers.find((other) => placeOf(other) === placeOf(server))!
-    if (firstAtPlace !== server) {
-      return refusal(
-        'wrong-member',
-        `exec reaches the same host and dataDir for ${firstAtPlace.needs.name} and ${name}`,
-      )
-    }
-    const hostRefusal =
-      serviceRefusal(server) ?? newHostRefusal({ ...server.needs, ...wanted }, server.host, expected(server))
-    if (hostRefusal) return hostRefusal
-    if (!isUnreached(server.observed)) return null
-    return refusal(
-      'unreachable',
-      `the client port of ${name} is ${UNREACHED}. Open it, or set "via: exec" in zkops.yaml`,
-    )
-  }
-  const refusals = servers.map(refusalOf).filter((refused) => refused !== null)
-  return refusals.length === 0 ? null : { ...refusals[0]!, why: refusals.map(({ why }) => why).join('; ') }
-}
-
-/**
- * Refuses a host whose existing unit or command would read the members' `config`, while install.sh writes a file named
- * zoo.cfg. A unit that install.sh creates refers to the right file.
- */
-export function configNameRefusal(servers: readonly NewServer[], config: string): Refusal | null {
-  const writesOtherName = ({ installer }: NewServer): boolean =>
-    installer.origin === undefined && installer.configName === CONFIG_NAME && posix.basename(config) !== CONFIG_NAME
-  const other = servers.filter(writesOtherName).find((server) => server.needs.unit === null || factsOf(server)?.hasUnit)
-  if (other === undefined) return null
-  const advice =
-    'Eject the install templates again if they are from an earlier release, or install the files without --install'
-  return refusal('host', `${other.needs.name} would start with ${config}, but install.sh writes zoo.cfg. ${advice}`)
-}
-
-/** Probes the paths between the servers of a new ensemble. Their ports may be closed, but must not be filtered. */
-export async function checkPaths(
-  servers: readonly NewServer[],
-  { target: { timeoutMs }, signal }: ServerWork,
-): Promise<{ readonly refused: Refusal | null; readonly notes: readonly string[] }> {
-  const members = servers.map(
-    ({ executor, installer: { id, line, files } }): PathMember => ({
-      id,
-      votes: line.role === 'participant',
-      listening: [],
-      electionPort: undefined,
-      assumed: false,
-      executor,
-      addressesOf: (other) => servers.find(({ installer }) => installer.id === other)!.installer.line.addresses,
-      hasChanged: () => false,
-      nextConfig: async () =>
-        line.role === 'participant' ? files.find(({ name }) => name === 'zoo.cfg')!.bytes : null,
-    }),
-  )
-  const { faults, unchecked } = await probePaths(members, {
-    needs: (from, to) => from.votes || to.votes,
-    timeoutMs,
-    signal,
-  })
-  const note =
-    unchecked.size === 0
-      ? `${PASSED_NOTE}the paths between the members`
-      : `${UNCHECKED_NOTE}the paths from ${uncheckedText(unchecked)}`
-  return { refused: faults.length === 0 ? null : refusal('blocked-path', faultsText(faults)), notes: [note] }
-}

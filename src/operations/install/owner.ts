@@ -5,7 +5,7 @@ import { isAssumedRoot } from '../../datadir/access/server-user.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'
-import type { MemberSite } from './members.ts'
+import type { MemberSite } from './member-site.ts'
 
 /** Sets `owner` for templates/exec/swap.sh to the server's user if root owns the volume, which the server writes through its group. */
 export function ownerOf({ files, dataDir, survey: { user } }: MemberSite): readonly string[] {

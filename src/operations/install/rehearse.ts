@@ -7,7 +7,7 @@ import type { HostFiles } from '../../change/member/host-files.ts'
 import { probeInput } from '../../net/remote/input-probe.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
-import type { MemberSite } from './members.ts'
+import type { MemberSite } from './member-site.ts'
 
 type Subject = Pick<MemberSite, 'executor' | 'dataDir' | 'files'>
 

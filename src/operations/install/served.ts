@@ -2,8 +2,9 @@
 import { posix } from 'node:path'
 import type { SnapshotContent } from '../../datadir/write/tree-bytes.ts'
 import { type Comparison, unknown } from '../../ensemble/restart/compare.ts'
+import type { ZnodeStat } from '../../formats/wire/records.ts'
 import { epochOf } from '../../formats/zxid.ts'
-import type { Session, ZnodeStat } from '../../net/client/types.ts'
+import type { Session } from '../../net/client/types.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { ignoreCodes } from '../../support/errors.ts'
 

@@ -19,7 +19,7 @@ import { isInQuorum } from '../../net/observe/model.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { DataReader } from '../data/data-reader.ts'
-import type { MemberSite } from './members.ts'
+import type { MemberSite } from './member-site.ts'
 
 const CHECK = 'the member with the latest data started first'
 

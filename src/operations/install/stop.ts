@@ -4,7 +4,7 @@ import { type Phase, phase } from '../../change/install/job.ts'
 import { commandsText, type ServerWork, stillRuns, stopServer } from '../../change/install/servers.ts'
 import { onEach, sitesName } from '../../change/install/site.ts'
 import { nullOnFailure } from '../../support/errors.ts'
-import type { MemberSite } from './members.ts'
+import type { MemberSite } from './member-site.ts'
 
 /** Stops all servers. If one cannot be stopped, nothing has been changed, so those that ran are started again. */
 export function stopPhase(

@@ -6,6 +6,7 @@ import { LAUNCH_ASPECTS } from '../../change/restart/aspects.ts'
 import type { RestartEnv } from '../../change/restart/commands.ts'
 import { compareWith } from '../../change/restart/compare-baseline.ts'
 import { observerOf } from '../../change/restart/observer.ts'
+import type { RollMember } from '../../change/restart/view.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import type { Launch } from '../../ensemble/restart/launch.ts'
 import { epochOf } from '../../formats/zxid.ts'
@@ -50,31 +51,40 @@ export async function verifyInstalled(
   }
   if (!servingCheck.ok) return [servingCheck]
 
-  const epoch = epochOf(leader!.answer!.zxid ?? 0n)
-  const baseline = { ports: { [work.target.tls === null ? 'plain' : 'tls']: true } }
-  // Null skips the check of the epoch: the server is standalone, or no epoch was installed.
-  const acceptedEpoch = leader!.state === 'standalone' ? null : (installation?.tree.acceptedEpoch ?? null)
   const dataChecks = await onEach(servingMembers, async (member) => {
+    if (installation === undefined) return []
     const site = sites.find(({ executor }) => executor.id === member.id)!
-    return installation === undefined ? [] : proveMember(site, member, installation, env, work)
+    return proveMember(site, member, installation, env, work)
   })
-  const expectedLaunch = (id: number): Launch | undefined =>
-    installation === undefined ? NEW_SERVER_LAUNCH : installation.launches?.[id]
-  const comparisons = await onEach(servingMembers, (member) =>
-    compareWith({ ...baseline, launch: expectedLaunch(member.id) }, member, view, env),
-  )
+  const processChecks = await onEach(servingMembers, (member) => checkProcess(member, installation, env, work))
+  const checksByMember = servingMembers.flatMap((_, i) => [...dataChecks[i]!, ...processChecks[i]!])
 
-  const checks: Check[] = [servingCheck]
-  if (acceptedEpoch !== null) {
-    checks.push({ check: 'raised epoch', ok: epoch > acceptedEpoch, detail: `the leader is in epoch ${epoch}` })
-  }
-  for (const [i, { name }] of servingMembers.entries()) {
-    checks.push(
-      ...dataChecks[i]!,
-      ...checkOf(`the client ports of ${name} work`, comparisons[i]!.ports),
-      ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, comparisons[i]![aspect.name], name, [])),
-    )
-  }
+  const checks = [servingCheck, ...epochChecks(leader!, installation), ...checksByMember]
   if (servingMembers.length !== 1) checks.push(await sameDataCheck(null, view, env))
   return checks
+}
+
+/** If an epoch was installed, the leader of an ensemble must have chosen a higher one. */
+function epochChecks(leader: RollMember, installation: Installation | undefined): readonly Check[] {
+  const acceptedEpoch = installation?.tree.acceptedEpoch ?? null
+  if (acceptedEpoch === null || leader.state === 'standalone') return []
+  const epoch = epochOf(leader.answer!.zxid ?? 0n)
+  return [{ check: 'raised epoch', ok: epoch > acceptedEpoch, detail: `the leader is in epoch ${epoch}` }]
+}
+
+/** Checks the client ports of a member, and that it was launched as before or as a new server should be. */
+async function checkProcess(
+  member: RollMember,
+  installation: Installation | undefined,
+  env: RestartEnv,
+  { target }: ServerWork,
+): Promise<readonly Check[]> {
+  const { id, name } = member
+  const ports = target.tls === null ? { plain: true } : { tls: true }
+  const launch = installation === undefined ? NEW_SERVER_LAUNCH : installation.launches?.[id]
+  const comparisons = await compareWith({ ports, launch }, member, env.observer.first, env)
+  return [
+    ...checkOf(`the client ports of ${name} work`, comparisons.ports),
+    ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, comparisons[aspect.name], name, [])),
+  ]
 }

@@ -27,18 +27,10 @@ import { pathsOfInstaller } from '../config/generate/service.ts'
 import { type Listing, listingOf } from '../config/joiner/listing.ts'
 import { unitOf } from '../config/joiner/unit-names.ts'
 import { hostNotes } from '../install/host-notes.ts'
-import {
-  checkPaths,
-  configNameRefusal,
-  examineHost,
-  factsOf,
-  hostsRefusal,
-  type InstallOptions,
-  type NewServer,
-  platformRefusal,
-  serverWork,
-} from '../install/hosts.ts'
-import { type MemberSite, onlyCopyRefusal, openSite, siteRefusal } from '../install/members.ts'
+import { checkPaths, configNameRefusal, hostsRefusal, platformRefusal } from '../install/host-refusals.ts'
+import { examineHost, factsOf, type InstallOptions, type NewServer, serverWork } from '../install/hosts.ts'
+import { onlyCopyRefusal, siteRefusal } from '../install/member-refusals.ts'
+import { type MemberSite, openSite } from '../install/member-site.ts'
 import { moveNotes, moveRefusal, tryMoves } from '../install/rehearse.ts'
 import { sampleOf } from '../install/served.ts'
 import { stopPhase } from '../install/stop.ts'

@@ -5,9 +5,10 @@ import {
   originNote,
   restoreRefusal,
 } from '../../../src/operations/backup/restore-checks.ts'
-import { commonLauncher, tlsRefusal } from '../../../src/operations/install/generate.ts'
-import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/hosts.ts'
-import { absentRefusal, contradictionRefusal, siteRefusal } from '../../../src/operations/install/members.ts'
+import { commonLauncher } from '../../../src/operations/install/detect-options.ts'
+import { tlsRefusal } from '../../../src/operations/install/generate.ts'
+import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/host-refusals.ts'
+import { absentRefusal, contradictionRefusal, siteRefusal } from '../../../src/operations/install/member-refusals.ts'
 import { ownerNotes, ownerRefusal } from '../../../src/operations/install/owner.ts'
 import { moveRefusal } from '../../../src/operations/install/rehearse.ts'
 import { firstQuorum } from '../../../src/operations/install/start.ts'
