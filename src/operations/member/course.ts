@@ -1,11 +1,9 @@
 /* Decides whether a change to a member stops and starts its server, and what is left for the operator. Pure. */
 import { hasEdits } from '../../change/member/edits.ts'
-import { forgetfulStartRefusal } from '../../change/member/join-gates.ts'
 import { downtimeNotes, type RollMember, type RollView } from '../../change/restart/view.ts'
-import { noServiceRefusal } from '../../ensemble/member-actions.ts'
 import type { MemberAction, Service, Supervisor } from '../../ensemble/supervisor/model.ts'
 import type { PodHold } from '../../net/platform/pod-set.ts'
-import { type Check, type Refusal, refusal } from '../../support/change.ts'
+import type { Check } from '../../support/change.ts'
 import type { RehearsedJob } from './rehearse.ts'
 
 export const SERVES = 'the member serves'
@@ -40,7 +38,7 @@ export interface Course {
 /** A plan that waits for consent has steps, but has not been applied to the copy. */
 export const changesFiles = ({ edits, plan }: RehearsedJob): boolean => hasEdits(edits) || plan.steps.length > 0
 
-const isRunning = ({ member, edits }: Situation): boolean =>
+export const isRunning = ({ member, edits }: Situation): boolean =>
   member.answer !== null || edits.survey.process !== undefined
 
 export const startProblem = ({ after }: RehearsedJob): string | undefined =>
@@ -83,65 +81,7 @@ export function courseOf(situation: Situation): Course {
   }
 }
 
-export function courseRefusal(situation: Situation): Refusal | null {
-  return uncleanStartRefusal(situation) ?? unsafeStartRefusal(situation) ?? missingServiceRefusal(situation)
-}
-
-/**
- * If the simulated start fails, refuses to stop a serving member, and refuses a repair that would change nothing. An
- * undo is exempt, because it is meant to bring back the earlier files, even damaged ones.
- */
-function uncleanStartRefusal(situation: Situation): Refusal | null {
-  const { kind, member, starts } = situation
-  const { name } = member
-  const problem = startProblem(situation)
-  if (problem === undefined) return null
-
-  const hasChanges = changesFiles(situation)
-  const stopsServingMember = hasChanges && member.ready && starts && kind !== 'data undo'
-  const hasNoRemedy = !hasChanges && kind === 'data repair'
-  if (!stopsServingMember && !hasNoRemedy) return null
-  const advice = hasChanges ? 'To stop it anyway, pass --no-start' : 'No remedy applies'
-  return refusal('no-help', `${name} would not start cleanly. ${advice}. The simulated start shows: ${problem}`)
-}
-
-/** Refuses to start a server that is not a member, or whose empty tree could replace the data of the ensemble. */
-function unsafeStartRefusal(situation: Situation): Refusal | null {
-  if (!needsStart(situation)) return null
-  const { kind, view, member, needsQuorum } = situation
-  const { id, name } = member
-  if (!view.members.some((peer) => peer.id === id)) {
-    return refusal('not-listed', `${name} is not in the membership. To change only its files, pass --no-start`)
-  }
-
-  const isAlone = view.members.every((peer) => peer.id === id || peer.answer === null)
-  // A member that has lost only its logs is compared with the files of the others.
-  const isCompared = situation.hasVoted && view.members.length > 1
-  const startsEmpty = situation.isEmpty && kind !== 'data init'
-  if (startsEmpty && isAlone && !isCompared) return emptyStartRefusal(name, 'no other member runs')
-  return needsQuorum ? forgetfulStartRefusal(view, member) : null
-}
-
-function missingServiceRefusal(situation: Situation): Refusal | null {
-  const { member, pod, supervisor, service } = situation
-  if (pod !== undefined || service !== undefined) return null
-  const needsStop = changesFiles(situation) && isRunning(situation)
-  if (!needsStop && !needsStart(situation)) return null
-  return noServiceRefusal(member.name, supervisor, isRunning(situation) ? '' : ', or pass --no-start')
-}
-
-export function emptyStartRefusal(name: string, others: string): Refusal {
-  const advice = 'Check its mount, and start a member that has the data or restore a backup (zkops help restore)'
-  return refusal('no-help', `${name} would start with an empty tree, and ${others}. ${advice}`)
-}
-
-/** A held pod whose files need no change only has to be released, which is left to the operator. */
-export function releaseRefusal(situation: Situation): Refusal | null {
-  const isReady = awaitsRelease(situation) && needsStart(situation) && !changesFiles(situation)
-  return isReady ? refusal('other-command', releaseText(situation)) : null
-}
-
-function releaseText({ member, flags }: Situation): string {
+export function releaseText({ member, flags }: Situation): string {
   return `the files of ${member.name} are ready, and its pod is held. To release and verify it, run: zkops data repair${flags} --hold`
 }
 
@@ -160,22 +100,4 @@ export function stoppedChecks(situation: Situation): readonly Check[] {
   const next = service === undefined ? '' : `; to start and verify it, run: zkops data repair${flags}`
   // With --no-start, a stopped member is not a failure.
   return [...checks, { check: SERVES, ok: starts ? false : null, detail: stoppedText + next }]
-}
-
-/** The user has confirmed `planned`. The plan for the files of the stopped server must have no other remedy or loss. */
-export function replanRefusal(planned: RehearsedJob, replanned: RehearsedJob): Refusal | null {
-  const what = 'the files changed after the plan was made'
-  // `typed` names a loss, which the user accepts by typing that text.
-  if (replanned.typed != null && replanned.typed !== planned.typed) {
-    return refusal('loss', `${what}, and ${replanned.typed} would now be lost`)
-  }
-  if (replanned.refused !== null) return replanned.refused
-  const isSame =
-    replanned.plan.base.remedy === planned.plan.base.remedy &&
-    replanned.plan.loses.uncounted === planned.plan.loses.uncounted
-  const noLongerStarts = planned.startsAfter && !replanned.startsAfter
-  if (changesFiles(replanned) && (!isSame || noLongerStarts)) {
-    return refusal('changed', `${what}, and need another remedy`)
-  }
-  return null
 }

@@ -13,7 +13,8 @@ import { type Election, leaderCheck, OLDER_DATA } from '../../ensemble/start-ord
 import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { openCopy } from './copy.ts'
-import { type Course, replanRefusal, SERVES, type Situation, stoppedChecks } from './course.ts'
+import { type Course, SERVES, type Situation, stoppedChecks } from './course.ts'
+import { replanRefusal } from './course-refusals.ts'
 import { memberSteps } from './plan.ts'
 import { type MemberEnv, memberStopRefusal } from './refusals.ts'
 import {

@@ -6,7 +6,8 @@ import { holdRefusal } from '../../change/pods/checks.ts'
 import { podOutlook } from '../../change/pods/supervisor.ts'
 import { startRefusal } from '../../change/restart/start-refusal.ts'
 import type { Refusal } from '../../support/change.ts'
-import { changesFiles, courseRefusal } from './course.ts'
+import { changesFiles } from './course.ts'
+import { courseRefusal } from './course-refusals.ts'
 import type { MemberDraft } from './execution.ts'
 import { idleRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
 import type { MemberRequest } from './rehearse.ts'
@@ -23,21 +24,29 @@ export interface Gates {
 
 /** Checks the safety of the change, the hold of a pod, and the joining of the ensemble. A refusal skips the rest. */
 export async function checkGates(draft: MemberDraft): Promise<Gates> {
-  const { request, env, rehearsal, situation, course, movesPod } = draft
-  const { id, hold } = request
-  const { view, member } = situation
   const safetyObjection = await safetyRefusal(draft)
+  if (safetyObjection !== null) return { refused: safetyObjection, outlooks: [] }
 
-  const checksPod = movesPod && safetyObjection === null
-  // The list is empty if the pod is not to be checked.
-  const podActions = (['stop', 'start'] as const).filter((verb) => checksPod && course[verb] !== undefined)
-  const holdOutlook = await podOutlook(podActions, [id], podWorkOf(env))
-  const objection = checksPod ? holdRefusal(`the pod of ${member.name}`, hold, holdOutlook.refused) : safetyObjection
+  const hold = await checkHold(draft)
+  if (hold.refused !== null) return hold
 
-  // The join is checked if this change verifies the started member, or if all others will receive its data (`keeper`).
-  const checksJoin = objection === null && (course.verifies || id === request.keeper)
-  const join = checksJoin ? await joinOutlook(view, rehearsal, env) : NO_START
-  return { refused: objection ?? join.refused, outlooks: [holdOutlook, join] }
+  const join = await checkJoin(draft)
+  return { refused: join.refused, outlooks: [...hold.outlooks, join] }
+}
+
+/** A pod is stopped by holding it without its server, and started by releasing it. */
+async function checkHold({ request, env, situation, course, movesPod }: MemberDraft): Promise<Gates> {
+  if (!movesPod) return { refused: null, outlooks: [] }
+  const podActions = (['stop', 'start'] as const).filter((verb) => course[verb] !== undefined)
+  const outlook = await podOutlook(podActions, [request.id], podWorkOf(env))
+  const refused = holdRefusal(`the pod of ${situation.member.name}`, request.hold, outlook.refused)
+  return { refused, outlooks: [outlook] }
+}
+
+/** The join is checked if this change verifies the started member, or if all others will receive its data. */
+async function checkJoin({ request, env, rehearsal, situation, course }: MemberDraft): Promise<StartOutlook> {
+  const isSourceForOthers = request.id === request.keeper
+  return course.verifies || isSourceForOthers ? joinOutlook(situation.view, rehearsal, env) : NO_START
 }
 
 /** Checks the stop, the new files and the start, in this order, and returns the first refusal. */
@@ -63,7 +72,7 @@ async function safetyRefusal({
     if (filesRefusal !== null) return filesRefusal
   }
 
-  // The start of a pod is checked with its hold, in `checkGates`.
+  // The start of a pod is checked with its hold, in `checkHold`.
   const startsOnHost = course.start !== undefined && !movesPod
   const situationRefusal = courseRefusal(situation)
   if (situationRefusal !== null) return situationRefusal

@@ -20,7 +20,8 @@ import {
   withNotes,
 } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import { awaitsRelease, changesFiles, courseOf, needsStart, releaseRefusal } from './course.ts'
+import { awaitsRelease, changesFiles, courseOf, needsStart } from './course.ts'
+import { releaseRefusal } from './course-refusals.ts'
 import { type MemberDraft, MemberExecution } from './execution.ts'
 import { checkGates, type Gates, podWorkOf } from './gates.ts'
 import { knownVersions, observeForChange, withPeerUser } from './observe.ts'

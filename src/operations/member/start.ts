@@ -28,7 +28,7 @@ import type { MemberReading } from '../data/data-reader.ts'
 import { type OwnWrites, writesNotOn } from '../data/repair/live-history.ts'
 import { storedDataOf } from '../data/stored-data.ts'
 import { readCopy } from './copy.ts'
-import { emptyStartRefusal } from './course.ts'
+import { emptyStartRefusal } from './course-refusals.ts'
 import { configuredMembers, type MemberEnv } from './refusals.ts'
 import type { RehearsedJob } from './rehearse.ts'
 

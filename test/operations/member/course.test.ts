@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest'
-import {
-  courseOf,
-  courseRefusal,
-  releaseRefusal,
-  replanRefusal,
-  stoppedChecks,
-} from '../../../src/operations/member/course.ts'
+import { courseOf, stoppedChecks } from '../../../src/operations/member/course.ts'
+import { courseRefusal, releaseRefusal, replanRefusal } from '../../../src/operations/member/course-refusals.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 
 const planOf = (steps, remedy = 'log.mend') => ({ steps, base: { remedy }, loses: {} })
