@@ -10,7 +10,6 @@
  */
 
 import type { LogFile } from '../../datadir/data-files.ts'
-import type { HistoryWindow } from '../../datadir/history/read-history.ts'
 import { coverageTracker } from '../../datadir/read/coverage-tracker.ts'
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import {
@@ -23,12 +22,10 @@ import {
 import { copyRow, recordIndex, WORDS_PER_RECORD } from '../../datadir/read/record-table.ts'
 import { checksumFinding } from '../../formats/txnlog/end-findings.ts'
 import { recordFilter, type TxnFilter } from '../../formats/txnlog/filter.ts'
-import { FIELD, isRecordType, OP } from '../../formats/txnlog/ops.ts'
+import { FIELD, isRecordType } from '../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
-import { pathGlob } from '../../support/path-glob.ts'
 
 export interface DumpLogOptions extends ReadLogsOptions {
   readonly filter: TxnFilter
@@ -168,32 +165,5 @@ function flawFinding(batch: LogBatch): Finding {
     file: batch.log.file,
     offset: recordIndex(batch.table, 0) + batch.base,
     zxid: zxidAt(batch, 0),
-  })
-}
-
-/** The filter flags of the command line. */
-export interface DumpSelection extends HistoryWindow, Pick<TxnFilter, 'session' | 'errors' | 'minBytes'> {
-  readonly path?: string | undefined
-  readonly type?: readonly string[] | undefined
-}
-
-/** Throws `usage` for an unknown transaction type. */
-export function dumpFilter(selection: DumpSelection): TxnFilter {
-  const { fromZxid, toZxid, since, until, path, type, session, errors, minBytes } = selection
-  const range = { fromZxid, toZxid, sinceMs: since?.getTime(), untilMs: until?.getTime() }
-  const glob = path === undefined ? undefined : pathGlob(path)
-  const types = type === undefined ? undefined : new Set(type.map(parseOpCode))
-  // A filter's unset conditions are undefined, so `errors: false` is converted.
-  return { ...range, path: glob, types, session, errors: errors || undefined, minBytes }
-}
-
-/** Returns null for "unknown", which in a filter matches every type that no release defines. */
-function parseOpCode(name: string): number | null {
-  if (name.toLowerCase() === 'unknown') return null
-  const entry = Object.entries(OP).find(([op]) => op.toLowerCase() === name.toLowerCase())
-  if (entry !== undefined) return entry[1]
-  const nearest = didYouMean(name, Object.keys(OP))
-  throw new ZkopsError('usage', `unknown transaction type "${name}"`, {
-    hint: nearest === undefined ? `Types: ${Object.keys(OP).join(', ')}, unknown.` : `Did you mean ${nearest}?`,
   })
 }

@@ -23,8 +23,9 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { diffFindings } from './diff-findings.ts'
-import { type DifferentTxn, type DiffSummary, diffAccumulator, type OneSidedRun } from './ledger.ts'
+import { type DifferentTxn, type DiffSummary, diffAccumulator } from './ledger.ts'
 import { pairLogs } from './pair-logs.ts'
+import type { OneSidedRun } from './run-kind.ts'
 import { type ComparedInput, type RecordAt, Side } from './side.ts'
 
 export interface ComparedSide {

@@ -8,7 +8,8 @@ import { epochOf } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import type { DIFF_FINDINGS } from './findings.ts'
-import type { DifferentTxn, DiffSummary, OneSidedRun, Range } from './ledger.ts'
+import type { DifferentTxn, DiffSummary, Range } from './ledger.ts'
+import type { OneSidedRun } from './run-kind.ts'
 import type { Side } from './side.ts'
 
 /** Limits the findings per kind. The result lists the runs separately. */

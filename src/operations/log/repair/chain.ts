@@ -1,5 +1,5 @@
 import { epochOf, follows } from '../../../formats/zxid.ts'
-import type { Run } from './runs.ts'
+import type { Run } from './run-types.ts'
 
 /** A gap in the zxids of two adjacent records. */
 export interface ZxidGap {

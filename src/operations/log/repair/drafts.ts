@@ -14,7 +14,7 @@ import type { Change, Check, Plan } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { verifyLogs } from '../verify.ts'
-import type { Run } from './runs.ts'
+import type { Run } from './run-types.ts'
 
 export type Piece =
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }

@@ -1,19 +1,14 @@
 /*
- * Finds the transactions that are missing before, between and after the salvaged runs. The `chain` of a log is its runs
+ * Finds the transactions that are missing before and between the salvaged runs. The `chain` of a log is its runs
  * of valid records, and `rejected` are its other byte ranges. A gap is strictly between the zxids `after` and `before`.
  */
 
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
-import { FIELD, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from '../../../formats/txnlog/ops.ts'
-import { payloadLimit } from '../../../formats/txnlog/scan.ts'
-import { hex64 } from '../../../support/bigint.ts'
 import type { Loss } from '../../../support/change.ts'
-import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { gapBetween, syncSnapshot, type ZxidGap } from './chain.ts'
-import { readRange } from './peer-records.ts'
-import type { RecordLocation, Run } from './runs.ts'
-import type { RejectedRange, SalvagedLog } from './salvaged.ts'
+import type { DamagedTail } from './damaged-tail.ts'
+import type { RecordLocation, Run } from './run-types.ts'
+import type { SalvagedLog } from './salvaged.ts'
 
 /** A gap and the records on both sides of it. */
 export interface LocatedGap extends ZxidGap {
@@ -107,97 +102,4 @@ export function lossOf(gaps: readonly ZxidGap[], salvaged: readonly SalvagedLog[
     znodes: [],
     bytes,
   }
-}
-
-/** Invalid data after the last valid record. The log alone cannot show what was stored there. */
-export interface DamagedTail {
-  /** The location of the last valid record, and its zxid. */
-  readonly last: { readonly file: string; readonly record: RecordLocation }
-  readonly after: bigint
-  /** The invalid bytes that follow, in the same log or in one without valid records. */
-  readonly file: string
-  readonly from: number
-  readonly to: number
-  /** More may be missing, because decompression failed or further logs have no valid records. */
-  readonly more: boolean
-}
-
-type TrailingRange = Pick<DamagedTail, 'file' | 'from' | 'to' | 'more'>
-
-/** Returns undefined if only padding or a record torn by a crash follows the last valid record. */
-export async function findDamagedTail(
-  salvaged: readonly SalvagedLog[],
-  options: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
-): Promise<DamagedTail | undefined> {
-  const log = salvaged.findLast(({ chain }) => chain.length > 0)
-  const run = log?.chain.at(-1)
-  if (log === undefined || run === undefined) return undefined
-
-  const damaged: TrailingRange[] = []
-  for (const range of [...rangesAfterRun(log, run), ...laterInvalidLogs(salvaged, run.lastZxid)]) {
-    if (await mayHaveLostTxns(range, options)) damaged.push(range)
-  }
-  const [firstRange] = damaged
-  if (firstRange === undefined) return undefined
-  const { file, from, to, more } = firstRange
-  const last = { file: log.survey.log.file, record: run.last }
-  return { last, after: run.lastZxid, file, from, to, more: more || damaged.length > 1 }
-}
-
-/** The invalid bytes that follow the last run in its own log, if any. */
-function rangesAfterRun({ survey, rejected }: SalvagedLog, run: Run): TrailingRange[] {
-  const { file } = survey.log
-  const trailing = rejected.find(({ from }) => from >= run.to)
-  // The amount of data that could not be decompressed is unknown.
-  if (survey.broken !== null) return [{ file, from: trailing?.from ?? survey.bytes, to: survey.bytes, more: true }]
-  return trailing === undefined ? [] : [{ ...trailing, file, more: false }]
-}
-
-/** The first range of each log that has no valid records and may follow `lastZxid`. */
-function laterInvalidLogs(salvaged: readonly SalvagedLog[], lastZxid: bigint): TrailingRange[] {
-  return salvaged
-    .filter(({ chain, rejected }) => chain.length === 0 && rejected.length > 0)
-    .filter(({ survey }) => (survey.log.nameZxid ?? lastZxid) >= lastZxid)
-    .map(({ survey, rejected }) => ({ ...rejected[0]!, file: survey.log.file, more: false }))
-}
-
-/** Whether an acknowledged transaction may be missing in this range. */
-export async function mayHaveLostTxns(
-  { file, from, to, more }: TrailingRange,
-  { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
-): Promise<boolean> {
-  if (more) return true
-  if (from >= to) return false
-  const isTorn = await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)
-  return !isTorn
-}
-
-export function lostEndFinding({ file, after, from, to }: DamagedTail): Finding {
-  const message = `the transactions after ${hex64(after)} are unknown: the next ${to - from} bytes contain no valid later transaction`
-  const remedy = "Copy them from another member's logs, if possible: zkops log patch."
-  const evidence = { after, before: null, txns: null }
-  return makeFinding('log.lost', 'warning', message, { file, offset: from, zxid: after, evidence, remedy })
-}
-
-/**
- * Whether the bytes before the padding are the start of a single record, as a crash leaves it. Such a record was never
- * fully on disk, so it was never acknowledged. No other damage allows that conclusion. `limit` is the maximum payload
- * size in bytes.
- */
-export async function isTornRecord(
-  file: string,
-  { from, to }: Pick<RejectedRange, 'from' | 'to'>,
-  limit: number,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const storedHead = await readRange(file, from, Math.min(RECORD_HEAD_BYTES, to - from), signal)
-  // A shorter head is padded with zeros.
-  const head = Buffer.concat([storedHead], RECORD_HEAD_BYTES)
-  const length = head.readUInt32BE(FIELD.length)
-  // The upper half of a checksum is always zero.
-  if (head.readUInt32BE(0) !== 0) return false
-  if (to - from < RECORD_HEAD_BYTES) return true
-  const isPlausibleLength = length >= TXN_HEADER_BYTES && length <= limit
-  const endsWithinRecord = to <= from + RECORD_HEAD_BYTES + length
-  return isPlausibleLength && endsWithinRecord
 }

@@ -8,7 +8,8 @@ import { type RecordBatch, recordBytes, zxidAt } from '../../../formats/txnlog/s
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, MAX_LOSS_ZNODES } from '../../../support/change.ts'
-import { type Run, readRun } from './runs.ts'
+import { readRun } from './read-run.ts'
+import type { Run } from './run-types.ts'
 import { salvageWithRaisedLimit } from './salvaged.ts'
 
 export interface OmittedRecords extends Pick<Loss, 'znodes' | 'bytes'> {

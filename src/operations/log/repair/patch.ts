@@ -10,38 +10,22 @@
 
 import { findLogs } from '../../../datadir/data-files.ts'
 import { removalOf } from '../../../datadir/directory-change.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Change, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
-import { gapBetween } from './chain.ts'
+import { lostEndFinding } from './damaged-tail.ts'
 import { draftsChange } from './drafts.ts'
-import {
-  type DamagedTail,
-  findDamagedTail,
-  findGaps,
-  isLost,
-  type LocatedGap,
-  type LostStart,
-  lossOf,
-  lostEndFinding,
-  lostStart,
-  mayHaveLostTxns,
-} from './gaps.ts'
+import { findPatch, type Patch, type PatchOptions } from './find-patch.ts'
+import { type LocatedGap, lossOf } from './gaps.ts'
 import { orderLogs } from './in-order.ts'
-import { type FilledGaps, fillGaps, type GapFill, type NoMatch } from './peer-gaps.ts'
-import { matchPeerRecords, type PeerFill, payloadAt } from './peer-records.ts'
-import { draftsOf, lostGapFinding, quarantineDrafts, salvageFindings, stepsOf } from './salvage-drafts.ts'
-import { type SalvagedLog, salvageWithRaisedLimit } from './salvaged.ts'
-
-export interface PatchOptions extends ReadLogsOptions {
-  /** Logs or directories of other members, one peer each. */
-  readonly peers: readonly string[]
-  readonly output: string
-}
+import type { GapFill, NoMatch } from './peer-gaps.ts'
+import type { PeerFill } from './peer-records.ts'
+import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
+import { lostGapFinding, salvageFindings } from './salvage-findings.ts'
+import { salvageWithRaisedLimit } from './salvaged.ts'
 
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
@@ -78,31 +62,6 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   return draftsChange({ plan, findings }, drafts, quarantineFiles, options)
 }
 
-/** What is missing from the logs, and which part of it the peers have. */
-interface Patch extends FilledGaps {
-  readonly start: LostStart | undefined
-  readonly startFill: PeerFill | undefined
-  readonly end: TailRepair | undefined
-  /** The gaps that remain, including one before the first valid record. */
-  readonly missing: readonly (LostStart | LocatedGap)[]
-}
-
-async function findPatch(
-  salvaged: readonly SalvagedLog[],
-  snapshots: readonly bigint[],
-  options: PatchOptions,
-): Promise<Patch> {
-  const gaps = findGaps(salvaged)
-  const start = lostStart(salvaged)
-  const { fills, refusals } = await fillGaps(gaps, options.peers, options)
-  const end = await repairTail(salvaged, options)
-  const startFill = start === undefined ? undefined : await findStartFill(start, options)
-
-  const unfilled = gaps.filter((gap) => !fills.has(gap) && isLost(gap, salvaged, snapshots))
-  const missing = start !== undefined && startFill === undefined ? [start, ...unfilled] : unfilled
-  return { fills, refusals, start, startFill, end, missing }
-}
-
 function patchFindings({ fills, start, startFill, end, missing }: Patch): Finding[] {
   const findings = missing.map(lostGapFinding)
   if (startFill !== undefined) findings.push(damagedFinding(start!.damaged.file, start!.damaged.from, startFill))
@@ -116,37 +75,6 @@ function patchFindings({ fills, start, startFill, end, missing }: Patch): Findin
 function unfilledRefusal({ missing, end, refusals }: Patch): Refusal | undefined {
   if (missing[0] !== undefined) return noFillRefusal(missing[0], refusals)
   if (end?.unfilledTail !== undefined) return noFillRefusal({ after: end.unfilledTail.after, before: null }, refusals)
-  return undefined
-}
-
-interface TailRepair {
-  readonly damaged: DamagedTail
-  /** The part that remains unknown, if any. */
-  readonly unfilledTail: DamagedTail | undefined
-  readonly fill: PeerFill | undefined
-}
-
-/** Returns undefined if no acknowledged transaction can be missing at the end. */
-async function repairTail(salvaged: readonly SalvagedLog[], options: PatchOptions): Promise<TailRepair | undefined> {
-  const damaged = await findDamagedTail(salvaged, options)
-  if (damaged === undefined) return undefined
-  for (const peer of options.peers) {
-    const last = await payloadAt(damaged.last, options.signal)
-    const fill = await matchPeerRecords(peer, { ...damaged, last }, options)
-    if (fill === undefined) continue
-    const rest = { ...damaged, after: fill.lastZxid, from: fill.to }
-    return { damaged, fill, unfilledTail: (await mayHaveLostTxns(rest, options)) ? rest : undefined }
-  }
-  return { damaged, unfilledTail: damaged, fill: undefined }
-}
-
-/** Finds a peer that has matching copies of all records that are missing before the first valid one. */
-async function findStartFill(start: LostStart, options: PatchOptions): Promise<PeerFill | undefined> {
-  for (const peer of options.peers) {
-    const fill = await matchPeerRecords(peer, { ...start.damaged, after: start.after, last: null }, options)
-    const coversDamage = fill?.to === start.damaged.to
-    if (coversDamage && gapBetween(fill.lastZxid, start.before) === undefined) return fill
-  }
   return undefined
 }
 

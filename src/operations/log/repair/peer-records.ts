@@ -7,9 +7,9 @@ import { recordBytes, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
 import { gapBetween } from './chain.ts'
+import type { DamagedTail } from './damaged-tail.ts'
 import type { LogDraft } from './drafts.ts'
-import type { DamagedTail } from './gaps.ts'
-import type { RecordLocation } from './runs.ts'
+import type { RecordLocation } from './run-types.ts'
 
 /** Records that fill a gap or extend the end of a log. */
 export type Fill = Omit<LogDraft, 'name'>

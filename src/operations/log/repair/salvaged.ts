@@ -7,7 +7,8 @@ import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { ascendingChain } from './chain.ts'
-import { type Run, type Survey, surveyFile } from './runs.ts'
+import type { Run } from './run-types.ts'
+import { type Survey, surveyFile } from './runs.ts'
 
 /** Rejected bytes, excluding padding. `zero` is true if they are all zero. */
 export interface RejectedRange {

@@ -1,7 +1,7 @@
 import type { Finding } from '../../../support/finding.ts'
 import type { Count, Int, IsoTime, NonNegative } from '../../../support/json-types.ts'
 import type { LargeRecord } from './largest.ts'
-import type { Rates } from './rates.ts'
+import type { Rates } from './rate-series.ts'
 
 export interface Counted {
   readonly count: Count

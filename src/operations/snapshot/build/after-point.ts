@@ -10,7 +10,7 @@ import { hex64 } from '../../../support/bigint.ts'
 import type { Loss } from '../../../support/change.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
-import type { Run } from '../../log/repair/runs.ts'
+import type { Run } from '../../log/repair/run-types.ts'
 import type { RestoreRisk } from './risks.ts'
 
 /** The default globalOutstandingLimit, which bounds the proposals that a leader has in flight. */
