@@ -1,7 +1,8 @@
 /* The read-only checks before pods are held or released. A held pod sleeps instead of running its server. */
 
 import { controllerRefusal } from '../../net/platform/pod-controllers.ts'
-import { type HoldGoal, holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
+import { holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
+import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { objectsFrom, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'

@@ -1,6 +1,7 @@
 /* A StatefulSet as a supervisor: a stop holds the pods of members, and a start releases them. */
 import type { Service } from '../../ensemble/supervisor/model.ts'
-import { type HoldGoal, type HoldStep, holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
+import { type HoldStep, holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
+import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { objectsFrom, type PodSet, readAgain } from '../../net/platform/pod-set.ts'
 import { throwIfRefused } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'

@@ -2,13 +2,15 @@
  * Reads a StatefulSet with its pods, and what its annotations record about a hold. A held pod runs `sleep` in place of
  * its server, so that its files can be reached while the server is stopped (pod-hold.ts).
  */
+
 import { ZkopsError } from '../../support/errors.ts'
 import type { Executor, MemberCommand } from '../remote/command.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
 import { objectIn, runWithin } from './ask.ts'
 import { type Container, containerOf } from './container.ts'
-import type { KubeConfig, Pod, PodContainer, StatefulSet } from './kubernetes-objects.ts'
+import type { KubeConfig, Pod, StatefulSet } from './kubernetes-objects.ts'
 import { containerName } from './pod-state.ts'
+import { containerIn, type DataPaths, keepsData } from './pod-volumes.ts'
 
 /** Followed by the name of a held pod. The value is the original update strategy. */
 export const HELD = 'held.zkops/'
@@ -21,7 +23,6 @@ export const PAUSED = 'zkops/paused'
 /** Older versions of BusyBox reject "infinity". */
 export const SLEEP = ['sleep', '2147483647']
 
-const EPHEMERAL_VOLUME_KINDS = ['emptyDir', 'ephemeral', 'configMap', 'secret', 'projected', 'downwardAPI']
 /** The kubelet ends the back-off of a container that has run for this long. */
 const BACK_OFF_MS = 10 * 60_000
 /** Without a strict probe, a container is ready between two crashes. */
@@ -86,8 +87,6 @@ export async function podHold(executor: Executor, signal: AbortSignal): Promise<
   return holdOf(container, pod, executor)
 }
 
-type DataPaths = Pick<Executor, 'dataDir' | 'dataLogDir'>
-
 /** Throws `refused.executor` for a pod that must not be deleted. */
 export function holdOf(container: Container, pod: Pod, paths: DataPaths): PodHold {
   const name = containerName(pod, container)
@@ -107,42 +106,11 @@ export function holdOf(container: Container, pod: Pod, paths: DataPaths): PodHol
   return { isHeld }
 }
 
-const containerIn = (pod: Pod | undefined, name: string | undefined): PodContainer | undefined =>
-  pod?.spec?.containers?.find((container) => container.name === name)
-
 const commandIn = (pod: Pod | undefined, name: string | undefined): string =>
   containerIn(pod, name)?.command?.join(' ') ?? ''
 
 const sleeps = (pod: Pod | undefined, name: string | undefined): boolean =>
   /^(?:\S*\/)?sleep(?: |$)/.test(commandIn(pod, name))
-
-/** Whether the data outlasts the pod. If its directories are unknown, any persistent volume of the container counts. */
-export function keepsData(pod: Pod, name: string | undefined, paths: DataPaths): boolean {
-  const persistentVolumes = (pod.spec?.volumes ?? []).filter(
-    (volume) => !EPHEMERAL_VOLUME_KINDS.some((kind) => kind in volume),
-  )
-  const { volumeMounts: mounts = [], env = [] } = containerIn(pod, name) ?? {}
-  const variable = (key: string): string | null => env.find((entry) => entry.name === key)?.value || null
-  const isPersistent = (mount?: { readonly name?: string }): boolean =>
-    persistentVolumes.some((volume) => volume.name === mount?.name)
-  // The innermost mount has the files, and it may hide a claim.
-  const mountOf = (path: string) =>
-    mounts
-      .filter(({ mountPath }) => `${path}/version-2/`.startsWith(mountPath.replace(/\/*$/, '/')))
-      .sort((a, b) => b.mountPath.length - a.mountPath.length)[0]
-
-  const directories = [paths.dataDir ?? variable('ZOO_DATA_DIR'), paths.dataLogDir ?? variable('ZOO_DATA_LOG_DIR')]
-  return directories.every((path) => (path === null ? mounts.some(isPersistent) : isPersistent(mountOf(path))))
-}
-
-/** The writable mounts that outlast a crash of the container, but not the deletion of the pod. */
-export function scratchMounts(pod: Pod | undefined, name: string | undefined): readonly string[] {
-  const scratchVolumes = (pod?.spec?.volumes ?? []).filter((volume) => 'emptyDir' in volume || 'ephemeral' in volume)
-  const mounts = containerIn(pod, name)?.volumeMounts ?? []
-  return mounts
-    .filter((mount) => scratchVolumes.some((volume) => volume.name === mount.name))
-    .map(({ mountPath }) => mountPath)
-}
 
 export const setNameOf = ({ platform, name }: Container): string | undefined =>
   platform === 'kubernetes' ? /^([^/]+)-\d+$/.exec(name)?.[1] : undefined
@@ -195,12 +163,9 @@ export function podSetOf(access: SetAccess, set: StatefulSet, objects: readonly 
   const templateSleeps = commandIn(set.spec?.template, access.container) === SLEEP.join(' ')
   const pods = podNames(access.name, set).map((name): SetPod => {
     const object = objects.find(({ metadata }) => metadata?.name === name && metadata.deletionTimestamp === undefined)
-    const { containerStatuses = [], conditions = [] } = object?.status ?? {}
-    const { state, lastState, ready } = containerStatuses.find((status) => status.name === access.container) ?? {}
-    const hasExited = (state?.terminated ?? lastState?.terminated) !== undefined
-    const uptimeMs = state?.running === undefined ? 0 : nowMs - Date.parse(state.running.startedAt ?? '')
+    const conditions = object?.status?.conditions ?? []
     const isAsleep = sleeps(object, access.container)
-    const hasStarted = hasExited || state?.running !== undefined
+    const { hasStarted, hasExitedRecently } = runHistoryOf(object, access.container, nowMs)
     const isRecorded = HELD + name in annotations
     // A pod that does not exist will be created from the current template.
     const isHeld = isRecorded && (object === undefined ? templateSleeps : isAsleep)
@@ -210,7 +175,7 @@ export function podSetOf(access: SetAccess, set: StatefulSet, objects: readonly 
       sleeps: isAsleep,
       isReady: conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
       hasStarted,
-      keepsCrashing: !isAsleep && hasExited && uptimeMs < (ready ? BRIEF_RUN_MS : BACK_OFF_MS),
+      keepsCrashing: !isAsleep && hasExitedRecently,
       isRecorded,
       isHeld,
       isReturning: isRecorded && !isHeld && !hasStarted,
@@ -224,4 +189,20 @@ export function podSetOf(access: SetAccess, set: StatefulSet, objects: readonly 
     isOpen: Object.keys(annotations).some((key) => key.startsWith(HELD)),
     templateSleeps,
   }
+}
+
+interface RunHistory {
+  readonly hasStarted: boolean
+  /** The container has exited, and has not run long enough since then to count as stable. */
+  readonly hasExitedRecently: boolean
+}
+
+function runHistoryOf(pod: Pod | undefined, container: string | undefined, nowMs: number): RunHistory {
+  const { state, lastState, ready } = pod?.status?.containerStatuses?.find(({ name }) => name === container) ?? {}
+  const hasExited = (state?.terminated ?? lastState?.terminated) !== undefined
+  if (state?.running === undefined) return { hasStarted: hasExited, hasExitedRecently: hasExited }
+
+  const uptimeMs = nowMs - Date.parse(state.running.startedAt ?? '')
+  const stableAfterMs = ready ? BRIEF_RUN_MS : BACK_OFF_MS
+  return { hasStarted: true, hasExitedRecently: hasExited && uptimeMs < stableAfterMs }
 }

@@ -9,7 +9,8 @@ import { type MemberSet, type PodWork, podsOf, podsText } from '../../change/pod
 import { reachGoal } from '../../change/pods/supervisor.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
-import { holdOf, type PodSet, type SetPod, scratchMounts } from '../../net/platform/pod-set.ts'
+import { holdOf, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
+import { scratchMounts } from '../../net/platform/pod-volumes.ts'
 import {
   type Applied,
   type Change,

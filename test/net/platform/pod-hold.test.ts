@@ -5,7 +5,8 @@ import { foreignHoldRefusal, holdRefusal } from '../../../src/change/pods/checks
 import { containerOf } from '../../../src/net/platform/container.ts'
 import { controllersOf, revertRefusal } from '../../../src/net/platform/pod-controllers.ts'
 import { holdLines, holdSteps } from '../../../src/net/platform/pod-hold.ts'
-import { holdOf, keepsData, podSetOf, SLEEP, setAccess } from '../../../src/net/platform/pod-set.ts'
+import { holdOf, podSetOf, SLEEP, setAccess } from '../../../src/net/platform/pod-set.ts'
+import { keepsData } from '../../../src/net/platform/pod-volumes.ts'
 import { needsHoldFirst } from '../../../src/operations/member/first-hold.ts'
 import { shellWords } from '../../../src/support/shell-words.ts'
 
