@@ -149,18 +149,23 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
 
   #onOutput(bytes: Buffer): void {
     if (!this.#isGreeted) {
-      this.#banner = `${this.#banner}${bytes}`.slice(-MAX_BUFFERED_CHARS)
-      if (!this.#banner.endsWith(`${this.#mark}\n`)) return
-      this.#isGreeted = true
-      this.#banner = ''
-      this.#greetedAt = performance.now()
-      this.#pipes[0]!.write(`${this.#mark}\n`)
+      this.#readGreeting(bytes)
     } else if (this.#socket === undefined) {
       this.stop('it mixes other text into standard output')
     } else {
       this.#socket.received(bytes)
       this.#settle()
     }
+  }
+
+  /** Collects output until the mark arrives, and then answers with the mark. */
+  #readGreeting(bytes: Buffer): void {
+    this.#banner = `${this.#banner}${bytes}`.slice(-MAX_BUFFERED_CHARS)
+    if (!this.#banner.endsWith(`${this.#mark}\n`)) return
+    this.#isGreeted = true
+    this.#banner = ''
+    this.#greetedAt = performance.now()
+    this.#pipes[0]!.write(`${this.#mark}\n`)
   }
 
   #onErrorOutput(text: string): void {
@@ -184,20 +189,31 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
       this.delayMs = Math.min(this.delayMs, performance.now() - this.#greetedAt)
     } else if (socket === undefined) {
       return
-    } else if (event === 'closed') {
-      socket.closedAfter(size)
-    } else if (event === 'cut') {
-      socket.wasCut = true
-      if (!socket.destroyed) this.#fail('it was cut off')
-    } else if (event === 'refused') {
-      socket.refused(NOT_A_REFUSAL.test(this.#errors) ? lastLines(this.#errors) : null)
     } else {
-      this.#errors = ''
-      // The remaining events are `open` and `open once`. After the latter, the relay cannot be reused.
-      this.#isLastConnection = event === 'open once'
-      this.delayMs = Math.min(this.delayMs, socket.opened())
+      this.#onConnectionEvent(socket, event, size)
     }
     this.#settle()
+  }
+
+  #onConnectionEvent(socket: RelayedSocket, event: string, size: number): void {
+    switch (event) {
+      case 'open':
+      case 'open once':
+        this.#errors = ''
+        this.#isLastConnection = event === 'open once'
+        this.delayMs = Math.min(this.delayMs, socket.opened())
+        break
+      case 'refused':
+        socket.refused(NOT_A_REFUSAL.test(this.#errors) ? lastLines(this.#errors) : null)
+        break
+      case 'cut':
+        socket.wasCut = true
+        if (!socket.destroyed) this.#fail('it was cut off')
+        break
+      case 'closed':
+        socket.closedAfter(size)
+        break
+    }
   }
 
   /** Releases a finished connection, and emits `idle` if the script is ready for the next one. */
