@@ -1,7 +1,8 @@
 /* Captures the end of the output of a command such as `kubectl logs`. */
 import { isCode } from '../../support/errors.ts'
 import type { MemberCommand } from './command.ts'
-import { lastLines, runCommand, tail } from './run.ts'
+import { tail } from './output-tail.ts'
+import { lastLines, runCommand } from './run.ts'
 
 export interface Limits {
   readonly timeoutMs: number

@@ -16,6 +16,7 @@ import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import { ensureWatchdog } from '../../support/watchdog.ts'
 import type { Invocation, MemberCommand } from './command.ts'
+import { recordOutput } from './output-tail.ts'
 import { DRAIN_MS, ProcessExit } from './process-exit.ts'
 import { commandStarter, spawnGroup } from './process-group.ts'
 import { openSession } from './shared-ssh.ts'
@@ -45,7 +46,6 @@ export interface CommandResult {
   readonly output: string
 }
 
-const KEEP_BYTES = 64 << 10
 const SUMMARY_LINES = 2
 const MAX_SUMMARY_CHARS = 300
 
@@ -125,18 +125,23 @@ async function awaitCommand(
     else exit.abandon()
   }
 
-  child.stdout!.on('data', (piece: Buffer) => {
+  const forwardOutput = (piece: Buffer): void => {
     try {
       if (failure === undefined) options.onOutput?.(piece)
     } catch (error) {
       terminate(error)
     }
-    pauseForBacklog(child, options)
-    if (exit.isLingering || !options.isComplete?.()) return
-    // The script's output is complete, so the timeout no longer applies.
+  }
+  const liftTimeout = (): void => {
     supervision?.spare()
     clearTimeout(timer)
     exit.linger()
+  }
+  child.stdout!.on('data', (piece: Buffer) => {
+    forwardOutput(piece)
+    pauseForBacklog(child, options)
+    const hasScriptJustEnded = !exit.isLingering && options.isComplete?.()
+    if (hasScriptJustEnded) liftTimeout()
   })
 
   const abort = () => terminate(signal.reason)
@@ -181,21 +186,6 @@ function pauseForBacklog(child: ChildProcess, options: RunOptions): void {
   void backlog.then(() => child.stdout!.resume())
 }
 
-/** Starts to keep the end of a process's output, and returns a function that reads it. */
-function recordOutput(child: ChildProcess): () => Omit<CommandResult, 'exitCode'> {
-  const stdoutTail = tail(KEEP_BYTES)
-  const stderrTail = tail(KEEP_BYTES)
-  const interleavedTail = tail(KEEP_BYTES)
-  child.stdout!.on('data', stdoutTail.add)
-  child.stderr!.on('data', stderrTail.add)
-  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', interleavedTail.add)
-  return () => ({
-    stdout: stdoutTail.bytes(),
-    stderr: stderrTail.bytes().toString(),
-    output: interleavedTail.bytes().toString(),
-  })
-}
-
 /** The last lines of error output, joined into one short line. */
 export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-SUMMARY_LINES).join('; ').slice(-MAX_SUMMARY_CHARS)
@@ -212,19 +202,4 @@ function cannotStartError(text: string, cause: unknown): ZkopsError {
     cause,
     hint: 'Check that the program is installed on this host and that the command in the inventory is correct.',
   })
-}
-
-/** The last bytes of a stream. */
-export function tail(maxBytes: number) {
-  const chunks: Buffer[] = []
-  let size = 0
-  return {
-    add(piece: Buffer): void {
-      chunks.push(piece)
-      size += piece.length
-      while (size - chunks[0]!.length >= maxBytes) size -= chunks.shift()!.length
-    },
-    chunks,
-    bytes: () => Buffer.concat(chunks).subarray(-maxBytes),
-  }
 }

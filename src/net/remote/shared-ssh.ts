@@ -2,15 +2,15 @@
  * Gives the commands that go through ssh one connection to each host, so that a limit on the rate of logins cannot end a
  * change halfway. A connection that has ended or no longer responds is replaced at the next command.
  */
+
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { attempt } from '../../support/errors.ts'
 import { readStart } from '../../support/file-status.ts'
-import { onShutdown } from '../../support/shutdown.ts'
-import { ensureWatchdog } from '../../support/watchdog.ts'
 import type { Invocation } from './command.ts'
 import { parseSsh, type SshCommand, timeLimitMs } from './ssh-command.ts'
-import { SshConnection } from './ssh-connection.ts'
+import type { ConnectionState, SshConnection } from './ssh-connection.ts'
+import { leaseConnection } from './ssh-pool.ts'
 
 /** The way in which one command runs. */
 export interface Session {
@@ -26,18 +26,11 @@ export interface Session {
 const POLL_MS = 4
 /** If a command is aborted after being silent for this long, later commands get a new connection. */
 const SILENT_MS = 2000
-/** The time after which a connection that could not be shared is tried again. */
-const RETRY_MS = 60_000
 /** An ssh master ends its sessions before it prints the reason, so zkops waits this long for that message. */
 const REPORT_MS = 500
 const SHEBANG = '#!'
 const SSH_FAILED = 255
 const TIMED_OUT = 124
-
-/** The connection for new commands, by the words of its login. */
-const connectionByLogin = new Map<string, SshConnection>()
-/** The number of commands that use or await each connection. A replaced one stays until its last command ends. */
-const userCounts = new Map<SshConnection, number>()
 
 const unsharedSession = (invocation: Invocation): Session => ({
   invocation,
@@ -52,14 +45,7 @@ const unsharedSession = (invocation: Invocation): Session => ({
 export async function openSession(invocation: Invocation, signal: AbortSignal): Promise<Session> {
   const command = parseSsh(invocation)
   if (command === undefined || !isBinary(command.ssh)) return unsharedSession(invocation)
-  const loginKey = JSON.stringify({ ...command, remote: [] })
-  const connection = reuseOrOpenConnection(loginKey, command)
-  const releaseConnection = (isSuspect: boolean): void => {
-    if (isSuspect && connectionByLogin.get(loginKey) === connection) connectionByLogin.delete(loginKey)
-    adjustUserCount(connection, -1)
-    if (connectionByLogin.get(loginKey) !== connection) closeIfUnused(connection)
-  }
-  adjustUserCount(connection, 1)
+  const { connection, release } = leaseConnection(command)
 
   const deadline = performance.now() + timeLimitMs(command)
   while (connection.state === 'opening' && !signal.aborted && performance.now() < deadline) await sleep(POLL_MS)
@@ -69,19 +55,24 @@ export async function openSession(invocation: Invocation, signal: AbortSignal): 
     return {
       invocation: connection.client(command),
       connectionErrors: async (exitCode) => (exitCode === SSH_FAILED ? awaitDisconnectErrors(connection) : ''),
-      end: (isSilent) => releaseConnection(isSilent && performance.now() - waitEndedAt > SILENT_MS),
+      end: (isSilent) => release(isSilent && performance.now() - waitEndedAt > SILENT_MS),
     }
   }
 
   // A login that is interrupted soon after its start is not suspect.
   const isLoginStuck = state === 'opening' && (!signal.aborted || waitEndedAt - connection.startedAt > SILENT_MS)
-  releaseConnection(isLoginStuck)
+  release(isLoginStuck)
   signal.throwIfAborted()
-  if (state === 'opening') return unsharedSession(failingProcess('', TIMED_OUT))
-  if (state === 'closed') return unsharedSession(failingProcess('', SSH_FAILED))
+  return unsharedSession(state === 'foreign' ? invocation : fallbackInvocation(connection, state, command))
+}
+
+/** What runs in place of a command whose connection was not open at the end of the wait. */
+function fallbackInvocation(connection: SshConnection, state: ConnectionState, command: SshCommand): Invocation {
+  if (state === 'opening') return failingProcess('', TIMED_OUT)
+  if (state === 'closed') return failingProcess('', SSH_FAILED)
   // The failure is reproduced without a second login, which would double the wait and count towards an account lockout.
-  if (state === 'failed') return unsharedSession(failingProcess(connection.errors, connection.exitCode ?? SSH_FAILED))
-  return unsharedSession(state === 'foreign' ? invocation : connection.client(command))
+  if (state === 'failed') return failingProcess(connection.errors, connection.exitCode ?? SSH_FAILED)
+  return connection.client(command)
 }
 
 async function awaitDisconnectErrors(connection: SshConnection): Promise<string> {
@@ -89,36 +80,6 @@ async function awaitDisconnectErrors(connection: SshConnection): Promise<string>
   while (connection.state === 'open' && performance.now() < deadline) await sleep(POLL_MS)
   await sleep(POLL_MS)
   return connection.state === 'open' ? '' : connection.errors
-}
-
-function reuseOrOpenConnection(loginKey: string, command: SshCommand): SshConnection {
-  const existing = connectionByLogin.get(loginKey)
-  if (existing !== undefined && isUsable(existing)) return existing
-  if (existing !== undefined) closeIfUnused(existing)
-  ensureWatchdog()
-  onShutdown(closeAll)
-  const connection = new SshConnection(command)
-  connectionByLogin.set(loginKey, connection)
-  return connection
-}
-
-function isUsable({ state, startedAt }: SshConnection): boolean {
-  if (state === 'unshared' || state === 'foreign') return performance.now() - startedAt < RETRY_MS
-  return state === 'opening' || state === 'open'
-}
-
-function adjustUserCount(connection: SshConnection, change: number): void {
-  userCounts.set(connection, (userCounts.get(connection) ?? 0) + change)
-}
-
-function closeIfUnused(connection: SshConnection): void {
-  if (userCounts.get(connection) === 0) void connection.close().then(() => userCounts.delete(connection))
-}
-
-async function closeAll(): Promise<void> {
-  connectionByLogin.clear()
-  await Promise.all([...userCounts.keys()].map((connection) => connection.close()))
-  userCounts.clear()
 }
 
 /** A process that fails as the login has failed. */

@@ -15,7 +15,8 @@ import { closeAndWait } from '../../support/shutdown.ts'
 import { cleanUpAfterExit } from '../../support/watchdog.ts'
 import type { Invocation } from './command.ts'
 import { killGroup, spawnGroup } from './process-group.ts'
-import { fastCiphers, loginOf, type SshCommand, settingOf, unsharedProxy, withSettings } from './ssh-command.ts'
+import { loginOf, type SshCommand, withSettings } from './ssh-command.ts'
+import { fastCiphers, settingOf, unsharedProxy } from './ssh-settings.ts'
 
 /**
  * - `open`: commands share the connection.

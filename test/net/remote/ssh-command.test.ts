@@ -1,13 +1,7 @@
 import { expect, test } from 'vitest'
 import { splitWords } from '../../../src/net/remote/command.ts'
-import {
-  fastCiphers,
-  loginOf,
-  parseSsh,
-  timeLimitMs,
-  unsharedProxy,
-  withSettings,
-} from '../../../src/net/remote/ssh-command.ts'
+import { loginOf, parseSsh, timeLimitMs, withSettings } from '../../../src/net/remote/ssh-command.ts'
+import { fastCiphers, unsharedProxy } from '../../../src/net/remote/ssh-settings.ts'
 
 function parse(line: string) {
   const [program, ...args] = splitWords(line)

@@ -1,5 +1,5 @@
 /* Classifies the failures of the commands that a collection runs. */
-import { MissingContainerError, QUOTING_HINT } from '../../../net/remote/script.ts'
+import { MissingContainerError, QUOTING_HINT } from '../../../net/remote/script-failure.ts'
 import type { ZkopsError } from '../../../support/errors.ts'
 import type { CollectionProblem, ProblemKind } from './problems.ts'
 

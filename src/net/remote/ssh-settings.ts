@@ -1,0 +1,49 @@
+/*
+ * Derives the proxy and the ciphers of a shared connection from the user's effective ssh configuration. `config` is
+ * the output of `ssh -G`, with one lower-case name and its value on each line. Pure.
+ */
+
+import { quoted } from '../../support/shell-words.ts'
+import type { SshCommand } from './ssh-command.ts'
+
+/** `[ssh://][USER@]HOST[:PORT]` */
+const JUMP_HOST = /^(?:ssh:\/\/)?(?:(.*)@)?\[?(.*?)\]?(?::(\d+))?$/
+
+/**
+ * A jump host is reached by another ssh, which gets no options from the first, and would use or become the user's shared
+ * connection. Returns a ProxyCommand that does neither.
+ */
+export function unsharedProxy(command: SshCommand, config: string): string | undefined {
+  const jumps = settingOf(config, 'proxyjump')
+  if (jumps !== undefined) return jumpCommand(command, jumps.split(','))
+  const [, start, rest] = /^((?:\S*\/)?ssh) (.*)$/.exec(settingOf(config, 'proxycommand') ?? '') ?? []
+  return start === undefined ? undefined : `${start} -o ControlPath=none ${rest}`
+}
+
+/**
+ * OpenSSH prefers ChaCha20, which takes twice as long as AES-GCM on a processor with AES instructions. Returns the setting
+ * that reorders the allowed ciphers. A list with another first choice is the user's own, and stays.
+ */
+export function fastCiphers(config: string): readonly string[] {
+  const ciphers = settingOf(config, 'ciphers')?.split(',') ?? []
+  if (!ciphers[0]?.startsWith('chacha20')) return []
+  const reordered = new Set([...ciphers.filter((name) => name.includes('-gcm')), ...ciphers])
+  return [`Ciphers=${[...reordered].join(',')}`]
+}
+
+export const settingOf = (config: string, name: string): string | undefined =>
+  new RegExp(`^${name} (?!none$)(.*)$`, 'm').exec(config)?.[1]
+
+/** The command that ssh itself derives from ProxyJump. Each ssh expands the percent signs once. */
+function jumpCommand(command: SshCommand, jumps: readonly string[]): string {
+  const [, user, host, port] = JUMP_HOST.exec(jumps.at(-1)!)!
+  const earlierJumps = jumps.slice(0, -1)
+  const configOption = command.options.findLast(([flag]) => flag === '-F') ?? []
+  const words = [command.ssh, '-o', 'ControlPath=none', ...configOption]
+  if (user !== undefined) words.push('-l', user)
+  if (port !== undefined) words.push('-p', port)
+  if (earlierJumps.length > 0) words.push('-o', `ProxyCommand=${jumpCommand(command, earlierJumps)}`)
+
+  const literal = (word: string): string => quoted(word).replaceAll('%', '%%')
+  return `${words.map(literal).join(' ')} -W '[%h]:%p' -- ${literal(host!)}`
+}
