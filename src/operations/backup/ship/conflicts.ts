@@ -110,28 +110,42 @@ function missingChanges(
 }
 
 /** A link on one side that discards a commit on the other shows a rollback. Returns the first zxid of each. */
-export function lostCommits({ subject, content, history }: Comparison): bigint[] {
-  const { chain, names, snapshots, isStandalone, position } = subject
-  // The zxids that the member's files show to be committed. A standalone server commits everything that it logs.
-  const ownCommits = [
-    // The zxids in the names of its snapshots.
-    ...names,
-    ...snapshots.flatMap(({ applied }) => applied.map(({ zxid }) => zxid)),
-    ...chain.links.map(({ afterZxid }) => afterZxid),
-    ...(isStandalone ? [chain.toZxid] : []),
-    ...loggedByMajority([...content.positions, ...(position === undefined ? [] : [position])]).filter((zxid) =>
-      isIn(chain, zxid),
-    ),
-  ]
+export function lostCommits(comparison: Comparison): bigint[] {
+  const links = [...linksDiscardingStoredCommits(comparison), ...linksDiscardingMemberCommits(comparison)]
+  return links.map(({ after }) => after + 1n)
+}
+
+function linksDiscardingStoredCommits({ subject: { chain }, content }: Comparison): Link[] {
   const storedLinkKeys = new Set(content.links.map(linkKey))
   const newLinks = chain.links.filter((claim) => !storedLinkKeys.has(linkKey(claim))).map(linkOf)
-  const confirmedZxids = newLinks.length === 0 ? [] : confirmationsOf(content)
-  // A member that has joined an epoch has no transactions that the leader of that epoch discarded.
-  const zxidsKeptBy = (link: Link): bigint[] => (link.start <= epochStart(position?.epoch ?? 0) ? [chain.toZxid] : [])
-  const linksAgainstTimeline = newLinks.filter((link) => confirmedZxids.some((zxid) => discardsZxid(link, zxid)))
-  // A link that is not firm was only inferred from a member that has logged nothing in the new epoch.
-  const linksAgainstMember = history.links.filter(
-    (link) => link.firm && [...ownCommits, ...zxidsKeptBy(link)].some((zxid) => discardsZxid(link, zxid)),
-  )
-  return [...linksAgainstTimeline, ...linksAgainstMember].map(({ after }) => after + 1n)
+  if (newLinks.length === 0) return []
+  const storedCommits = confirmationsOf(content)
+  return newLinks.filter((link) => storedCommits.some((zxid) => discardsZxid(link, zxid)))
+}
+
+function linksDiscardingMemberCommits(comparison: Comparison): Link[] {
+  const { chain, position } = comparison.subject
+  const commits = memberCommits(comparison)
+  return comparison.history.links.filter((link) => {
+    // A link that is not firm was only inferred from a member that has logged nothing in the new epoch.
+    if (!link.firm) return false
+    if (commits.some((zxid) => discardsZxid(link, zxid))) return true
+    // A member that has joined an epoch has no transactions that the leader of that epoch discarded.
+    const hasJoinedEpoch = link.start <= epochStart(position?.epoch ?? 0)
+    return hasJoinedEpoch && discardsZxid(link, chain.toZxid)
+  })
+}
+
+/** The zxids of the member that are known to be committed. */
+function memberCommits({ subject, content }: Comparison): bigint[] {
+  const { chain, names: snapshotZxids, snapshots, isStandalone, position } = subject
+  const appliedZxids = snapshots.flatMap(({ applied }) => applied.map(({ zxid }) => zxid))
+  const epochEnds = chain.links.map(({ afterZxid }) => afterZxid)
+  const positions = position === undefined ? content.positions : [...content.positions, position]
+  const majorityZxids = loggedByMajority(positions).filter((zxid) => isIn(chain, zxid))
+
+  const commits = [...snapshotZxids, ...appliedZxids, ...epochEnds, ...majorityZxids]
+  // A standalone server commits everything that it logs.
+  if (isStandalone) commits.push(chain.toZxid)
+  return commits
 }

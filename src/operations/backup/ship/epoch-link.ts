@@ -1,12 +1,10 @@
 /* Derives from one member's files the zxid that an epoch continued from. */
 
 import type { EpochLink, Mark } from '../../../backup/format.ts'
+import { MIN_RETAINED_SNAPSHOTS } from '../../../config/profiles/space.ts'
 import { epochOf, isInitialZxid } from '../../../formats/zxid.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import type { Listing } from '../source/source.ts'
-
-/** The smallest autopurge.snapRetainCount. A member with fewer snapshots has not been purged. */
-const MIN_RETAINED_SNAPSHOTS = 3
 
 export type Claim = Omit<EpochLink, 'timeline'>
 
@@ -43,6 +41,7 @@ export function linkAt({ previous, first, keepsTree }: EpochStart, listing: List
   return snapshotZxid !== undefined || isUnpurged(listing) ? firmLinkAfter(previous.zxid) : undefined
 }
 
+/** Autopurge keeps at least MIN_RETAINED_SNAPSHOTS, so a member with fewer snapshots has not been purged. */
 function isUnpurged({ snapshots, logs }: Listing): boolean {
   return snapshots.length === 0 || (snapshots.length < MIN_RETAINED_SNAPSHOTS && isInitialZxid(logs[0]?.zxid ?? 0n))
 }

@@ -1,4 +1,10 @@
-/* Decides whether a source continues a timeline, starts a new one, or belongs to another ensemble. */
+/*
+ * Decides whether a source continues a timeline, starts a new one, or belongs to another ensemble. A source is the
+ * files of one member, and a timeline is one history of transactions in the repository.
+ *
+ * A match only proposes a new timeline. It is repeated if the member is still catching up with the stored history, or
+ * if another writer takes the proposed id first.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Catalog, timelineKey } from '../../../backup/catalog.ts'
@@ -9,8 +15,8 @@ import type { ReadContext } from './logs.ts'
 import type { Outline } from './outline.ts'
 import { TimelineMatcher } from './timeline-matcher.ts'
 
-/** How long to wait for a member that lags inside a stored log. Its history is verified at the end of that log. */
-const CATCH_UP = { ms: 500, rounds: 10 } as const
+const CATCH_UP_WAIT_MS = 500
+const MAX_CATCH_UP_WAITS = 10
 
 export interface IdentifyOptions extends ReadContext {
   /** The timeline that the user specified, for data that has nothing in common with the repository. */
@@ -22,7 +28,7 @@ export interface IdentifyOptions extends ReadContext {
 export interface Identified {
   readonly timeline: TimelineDocument
   readonly isNew: boolean
-  /** Undefined for the first backup, because there is nothing to compare it with. */
+  /** What was read of the source. Undefined for the first backup, because there is nothing to compare it with. */
   readonly outline: Outline | undefined
   /** The timelines that the source has left, or that supersede its own. */
   readonly successions: readonly Succession[]
@@ -35,29 +41,61 @@ export async function identify(
   listing: Listing,
   options: IdentifyOptions,
 ): Promise<Identified> {
-  const heads: (bigint | undefined)[] = []
-  for (let files = listing; ; files = await source.list()) {
-    const match = await matchTimeline(catalog, source, files, options)
+  const catchUp = new CatchUp()
+  let currentListing = listing
+  while (true) {
+    const match = await matchTimeline(catalog, source, currentListing, options)
     if (!match.isNew) return match
-    const head = match.outline?.subjects.at(-1)?.chain.toZxid
-    const isLagging = match.successions.some(({ timeline }) => timeline === match.timeline.id)
-    if (isLagging && heads.at(-1) !== head && heads.length < CATCH_UP.rounds) {
-      heads.push(head)
-      await sleep(CATCH_UP.ms)
-      continue
-    }
-    // Members that start a timeline together share it. The check after each manifest separates them if they differ.
-    const newTimeline = match.timeline
-    const sharedTimeline = unusedTimelineLike(newTimeline, catalog)
-    if (sharedTimeline !== undefined) return onTimeline(match, sharedTimeline)
 
-    const isCreated = await catalog.repository.store.putIfAbsent(
-      timelineKey(newTimeline.id),
-      encodeDocument(newTimeline),
-    )
-    await catalog.refresh()
-    if (isCreated) return match
+    if (catchUp.isWorthWaiting(match)) {
+      await catchUp.wait(match)
+    } else {
+      const started = await joinOrCreateTimeline(catalog, match)
+      if (started !== 'id-taken') return started
+    }
+    currentListing = await source.list()
   }
+}
+
+/**
+ * A member that lags inside a stored log can be verified only at the end of that log. It gets a limited time to reach
+ * that point, as long as it keeps advancing.
+ */
+class CatchUp {
+  #waitCount = 0
+  #zxidAtLastWait: bigint | undefined
+
+  isWorthWaiting(match: Identified): boolean {
+    const hasAdvanced = lastZxidOfSource(match) !== this.#zxidAtLastWait
+    return isLagging(match) && hasAdvanced && this.#waitCount < MAX_CATCH_UP_WAITS
+  }
+
+  wait(match: Identified): Promise<void> {
+    this.#waitCount++
+    this.#zxidAtLastWait = lastZxidOfSource(match)
+    return sleep(CATCH_UP_WAIT_MS)
+  }
+}
+
+/** A source lags if a stored timeline would at once supersede the one that is proposed for it. */
+function isLagging({ timeline: proposed, successions }: Identified): boolean {
+  return successions.some(({ timeline: supersededId }) => supersededId === proposed.id)
+}
+
+function lastZxidOfSource({ outline }: Identified): bigint | undefined {
+  const currentHistory = outline?.subjects.at(-1)
+  return currentHistory?.chain.toZxid
+}
+
+/** Members that start a timeline together share it. The check after each manifest separates them if they differ. */
+async function joinOrCreateTimeline(catalog: Catalog, match: Identified): Promise<Identified | 'id-taken'> {
+  const proposed = match.timeline
+  const sharedTimeline = unusedTimelineLike(proposed, catalog)
+  if (sharedTimeline !== undefined) return withTimeline(match, sharedTimeline)
+
+  const isCreated = await catalog.repository.store.putIfAbsent(timelineKey(proposed.id), encodeDocument(proposed))
+  await catalog.refresh()
+  return isCreated ? match : 'id-taken'
 }
 
 /** The newest timeline, if it has no data yet and has the same origin as `timeline`. */
@@ -70,7 +108,8 @@ function unusedTimelineLike(timeline: TimelineDocument, catalog: Catalog): Timel
   return isUnused && hasSameOrigin ? newestTimeline : undefined
 }
 
-function onTimeline(match: Identified, timeline: TimelineDocument): Identified {
+/** Replaces the proposed timeline, also where a succession refers to it. */
+function withTimeline(match: Identified, timeline: TimelineDocument): Identified {
   const remapId = (id: number): number => (id === match.timeline.id ? timeline.id : id)
   const successions = match.successions.map((succession) => ({
     ...succession,
@@ -95,7 +134,8 @@ async function matchTimeline(
   } catch (error) {
     if (!isCode(error, 'refused.foreign-data')) throw error
     const newListing = await source.list()
-    if (newListing.snapshots.at(-1)?.name === listing.snapshots.at(-1)?.name) throw error
+    const hasNewSnapshot = newListing.snapshots.at(-1)?.name !== listing.snapshots.at(-1)?.name
+    if (!hasNewSnapshot) throw error
     return new TimelineMatcher(catalog, source, newListing).identify(options)
   }
 }

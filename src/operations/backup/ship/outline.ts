@@ -1,10 +1,14 @@
-/* Reads the parts of a source that are needed to compare it with a timeline (proof.ts). */
+/*
+ * Reads the outline of a source: the parts that are needed to compare it with a timeline (proof.ts). It has one
+ * "subject" for each chain, or contiguous part of the source's history, with the snapshots of that chain.
+ */
+
 import type { Position } from '../../../backup/format.ts'
 import { historyOf } from '../../../backup/history.ts'
 import type { TimelineContent } from '../../../backup/links.ts'
 import { StoredMarks } from '../../../backup/marks.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
-import { isStandalone, type Listing, type Source } from '../source/source.ts'
+import { isStandalone, type Listing, type Source, type SourceFile } from '../source/source.ts'
 import { addRecords, type Chain, isOnChain, withSnapshots } from './chains.ts'
 import { LogShipper, type ReadContext } from './logs.ts'
 import type { Subject } from './proof.ts'
@@ -45,31 +49,13 @@ export async function readOutline(
   context: ReadContext,
   fromZxid?: bigint,
 ): Promise<Outline> {
-  const storedMarks = timelines.map((content) => new StoredMarks(content))
-  const snapshotEnds = timelines.flatMap(({ snapshots }) => snapshots.map(({ endZxid }) => endZxid))
-  const chains: Chain[] = []
-  const reader = new LogShipper(source, context, {
-    fromZxid: fromZxid ?? 0n,
-    // The comparison needs the source's records at the zxids where a timeline has a mark or the end of a snapshot.
-    wanted: (from, to) => [
-      ...storedMarks.flatMap((marks) => marks.between(from, to).map(({ zxid }) => zxid)),
-      ...snapshotEnds.filter((zxid) => from <= zxid && zxid <= to),
-    ],
-    onRecords: (records, files) => void addRecords(chains, records, files),
-  })
-  await reader.ship(listing).finally(() => reader.close())
-
-  // Snapshots are examined only for a full outline. Those that are purged or damaged are left out.
-  const snapshotFacts: SnapshotFacts[] = []
-  const unusableZxids = new Set<bigint>()
-  for (const file of fromZxid === undefined ? listing.snapshots : []) {
-    const examination = await examine(source, file, context)
-    if (examination !== 'purged' && 'facts' in examination) snapshotFacts.push(examination.facts)
-    else unusableZxids.add(file.zxid)
-  }
+  const startZxid = fromZxid ?? 0n
+  const snapshotsToExamine = fromZxid === undefined ? listing.snapshots : []
+  const chains = await readChains(source, listing, timelines, context, startZxid)
+  const { snapshotFacts, unusableZxids } = await examineSnapshots(source, snapshotsToExamine, context)
 
   const intactListing = { ...listing, snapshots: listing.snapshots.filter(({ zxid }) => !unusableZxids.has(zxid)) }
-  const allChains = withSnapshots(chains, intactListing, fromZxid ?? 0n)
+  const allChains = withSnapshots(chains, intactListing, startZxid)
   const subjects = allChains.map((chain): Subject => {
     const belongsToChain = ({ zxid }: { readonly zxid: bigint }): boolean =>
       isOnChain(chain, zxid) || zxid === chain.toZxid
@@ -81,5 +67,44 @@ export async function readOutline(
       position: chain === allChains.at(-1) ? positionOf(source, listing, chain) : undefined,
     }
   })
-  return { fromZxid: fromZxid ?? 0n, subjects }
+  return { fromZxid: startZxid, subjects }
+}
+
+async function readChains(
+  source: Source,
+  listing: Listing,
+  timelines: readonly TimelineContent[],
+  context: ReadContext,
+  fromZxid: bigint,
+): Promise<Chain[]> {
+  const storedMarks = timelines.map((content) => new StoredMarks(content))
+  const snapshotEnds = timelines.flatMap(({ snapshots }) => snapshots.map(({ endZxid }) => endZxid))
+  const chains: Chain[] = []
+  const reader = new LogShipper(source, context, {
+    fromZxid,
+    // The comparison needs the source's records at the zxids where a timeline has a mark or the end of a snapshot.
+    wanted: (from, to) => [
+      ...storedMarks.flatMap((marks) => marks.between(from, to).map(({ zxid }) => zxid)),
+      ...snapshotEnds.filter((zxid) => from <= zxid && zxid <= to),
+    ],
+    onRecords: (records, files) => void addRecords(chains, records, files),
+  })
+  await reader.ship(listing).finally(() => reader.close())
+  return chains
+}
+
+/** A snapshot is unusable if it has been purged or is damaged. */
+async function examineSnapshots(
+  source: Source,
+  files: readonly SourceFile[],
+  context: ReadContext,
+): Promise<{ snapshotFacts: SnapshotFacts[]; unusableZxids: Set<bigint> }> {
+  const snapshotFacts: SnapshotFacts[] = []
+  const unusableZxids = new Set<bigint>()
+  for (const file of files) {
+    const examination = await examine(source, file, context)
+    if (examination !== 'purged' && 'facts' in examination) snapshotFacts.push(examination.facts)
+    else unusableZxids.add(file.zxid)
+  }
+  return { snapshotFacts, unusableZxids }
 }

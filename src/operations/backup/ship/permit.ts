@@ -1,8 +1,8 @@
 /* Limits a writer to the data that its `Proof` covers, and detects source or repository changes that invalidate it. */
+
 import type { Catalog } from '../../../backup/catalog.ts'
-import type { Position, SnapshotEntry } from '../../../backup/format.ts'
+import type { Manifest, Position, SnapshotEntry } from '../../../backup/format.ts'
 import { isBlank, linkKey } from '../../../backup/links.ts'
-import { liveTimelines } from '../../../backup/live-timelines.ts'
 import { StoredMarks } from '../../../backup/marks.ts'
 import { contains } from '../../../backup/spans.ts'
 import { epochOf } from '../../../formats/zxid.ts'
@@ -12,7 +12,8 @@ import { progressOf } from './conflicts.ts'
 import type { Identified } from './identify.ts'
 import type { ReadContext } from './logs.ts'
 import { positionOf, readOutline } from './outline.ts'
-import { type Proof, prove, type Subject } from './proof.ts'
+import { belongsToTimeline, mayChangeTimeline, peersOnBranch } from './permit-scope.ts'
+import { type Proof, prove } from './proof.ts'
 
 /** Higher than every zxid. */
 const NO_LIMIT = 1n << 64n
@@ -131,16 +132,8 @@ export class Permit {
     if (this.#headZxid > chain.toZxid) this.#headZxid = chain.toZxid
 
     const position = positionOf(this.#source, listing, chain, this.#timeline)
-    const isKnown = this.#catalog
-      .content(this.#timeline)
-      .positions.some(
-        (storedPosition) =>
-          storedPosition.source === position.source &&
-          epochOf(storedPosition.zxid) === epochOf(position.zxid) &&
-          storedPosition.zxid >= position.zxid &&
-          progressOf(storedPosition) >= progressOf(position),
-      )
-    if (isKnown) return []
+    const storedPositions = this.#catalog.content(this.#timeline).positions
+    if (storedPositions.some((stored) => coversPosition(stored, position))) return []
 
     const lagsWithNewRecords = this.#proof?.isBehind && this.#proof.isNew
     const ownPosition: Position = { ...position, behind: lagsWithNewRecords ? true : undefined }
@@ -150,21 +143,23 @@ export class Permit {
 
   /** Reads other writers' new manifests. Sets `isStale` unless they only extend a shared epoch or a known timeline. */
   async refresh(): Promise<void> {
-    const links = new Set(this.#catalog.content(this.#timeline).links.map(linkKey))
+    const knownLinks = new Set(this.#catalog.content(this.#timeline).links.map(linkKey))
     const { manifests } = await this.#catalog.refresh(true)
-    const isShared = (timeline: number, zxid: bigint): boolean =>
-      timeline === this.#timeline ? this.#sharedEpochs.has(epochOf(zxid)) : this.#otherTimelines.includes(timeline)
     for (const [key, manifest] of manifests) {
       if (this.#seenManifests.has(key)) continue
       this.#seenManifests.add(key)
-      const isHarmless =
-        manifest.logs.every(({ timeline, last }) => isShared(timeline, last.zxid)) &&
-        manifest.snapshots.every(({ timeline, zxid }) => isShared(timeline, zxid)) &&
-        manifest.links.every((link) => link.timeline !== this.#timeline || links.has(linkKey(link))) &&
-        !key.endsWith('.expire.json')
-      this.isStale ||= !isHarmless
+      const isExpiry = key.endsWith('.expire.json')
+      if (!this.#isCoveredByProof(manifest, knownLinks) || isExpiry) this.isStale = true
     }
     this.#marks = new StoredMarks(this.#catalog.content(this.#timeline))
+  }
+
+  #isCoveredByProof({ logs, snapshots, links }: Manifest, knownLinks: ReadonlySet<string>): boolean {
+    const isShared = (timeline: number, zxid: bigint): boolean =>
+      timeline === this.#timeline ? this.#sharedEpochs.has(epochOf(zxid)) : this.#otherTimelines.includes(timeline)
+    if (!logs.every(({ timeline, last }) => isShared(timeline, last.zxid))) return false
+    if (!snapshots.every(({ timeline, zxid }) => isShared(timeline, zxid))) return false
+    return links.every((link) => link.timeline !== this.#timeline || knownLinks.has(linkKey(link)))
   }
 
   /** Whether the proof is still valid given what other writers have published. `ownKey` is a manifest of this writer. */
@@ -193,34 +188,8 @@ export class Permit {
   }
 }
 
-/** Whether later records of the source can change which timeline is live. */
-function mayChangeTimeline(catalog: Catalog, source: Source, { timeline, successions }: Identified): boolean {
-  const liveIds = liveTimelines(catalog)
-  const isOnSupersededCopy = timeline.reason === 'unproven' && !liveIds.includes(timeline.id)
-  const wasOnOtherLiveTimeline = catalog.facts.positions.some(
-    (position) =>
-      position.source === source.label && position.timeline !== timeline.id && liveIds.includes(position.timeline),
-  )
-  return isOnSupersededCopy || (wasOnOtherLiveTimeline && successions.length === 0)
-}
-
-function peersOnBranch(catalog: Catalog, { timeline, isNew, outline }: Identified): Position[] {
-  if (!isNew || timeline.reason !== 'diverged') return []
-  const subjects = outline?.subjects ?? []
-  return catalog
-    .content(timeline.parent!)
-    .positions.filter(({ zxid }) => zxid > timeline.forkZxid!)
-    .filter((peer) => subjects.at(-1)?.chain.marks.some(({ zxid, hash }) => zxid === peer.zxid && hash === peer.hash))
-    .map((peer) => ({ ...peer, timeline: timeline.id, behind: undefined }))
-}
-
-/** Whether an earlier chain of the source is stored on the timeline that was chosen for its newest chain. */
-function belongsToTimeline(subject: Subject, catalog: Catalog, { timeline, isNew }: Identified): boolean {
-  const content = catalog.content(timeline.id)
-  if (timeline.reason === 'restore' && subject.chain.toZxid < timeline.forkZxid!) return false
-  if (!isNew) return prove(subject, content).verdict === 'continues'
-  if (timeline.reason === 'restore') return true
-  // A new branch takes only the chains that its parent does not already have.
-  const proof = prove(subject, catalog.content(timeline.parent!))
-  return proof.verdict !== 'continues' || proof.isNew
+/** Whether a stored position shows the same member at least as far ahead in the same epoch. */
+function coversPosition(stored: Position, current: Position): boolean {
+  if (stored.source !== current.source || epochOf(stored.zxid) !== epochOf(current.zxid)) return false
+  return stored.zxid >= current.zxid && progressOf(stored) >= progressOf(current)
 }

@@ -12,13 +12,13 @@ import type {
   SnapshotEntry,
   Succession,
   TimelineDocument,
+  TimelineState,
 } from '../../../backup/format.ts'
 import { linkKey } from '../../../backup/links.ts'
 import { ORPHAN_GRACE_MS } from '../../../backup/retention.ts'
 import { requirePresent } from '../../../backup/root-document.ts'
 import { type Span, spanOf, subtractSpans, union } from '../../../backup/spans.ts'
 import { Upload, type UploadTarget } from '../../../backup/upload.ts'
-import { hex64 } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Listing, Source, SourceFile } from '../source/source.ts'
@@ -26,6 +26,7 @@ import { type Identified, type IdentifyOptions, identify } from './identify.ts'
 import { LogShipper, type LogTarget, type StoreListener } from './logs.ts'
 import { Permit, SourceChanged } from './permit.ts'
 import { contentHashOf, examine } from './snapshot.ts'
+import { startFindings } from './start-findings.ts'
 
 export interface ShipperOptions extends IdentifyOptions {
   readonly kind: 'create' | 'archive'
@@ -41,6 +42,15 @@ const PUBLISH_AFTER_MS = { create: 600_000, archive: 2000 } as const
 const BACKOFF_MS = [20, 300] as const
 /** Leaves a margin before an expiry may delete unpublished objects as orphans. */
 const MAX_PENDING_MS = ORPHAN_GRACE_MS / 2
+
+interface SnapshotAdmission {
+  /** Left for a later manifest. */
+  readonly waitingSnapshots: SnapshotEntry[]
+  /** Published for the first time. */
+  readonly addedSnapshots: SnapshotEntry[]
+  /** Published again, because a log of their branch has now been read. */
+  readonly newlyAttached: SnapshotEntry[]
+}
 
 export class Shipper {
   readonly timeline: TimelineDocument
@@ -188,24 +198,12 @@ export class Shipper {
 
   /** Writes a manifest if anything is new. `isAtEnd` is true once all listed logs were read. Throws `SourceChanged`. */
   async commit(listing?: Listing, isAtEnd = listing !== undefined): Promise<void> {
-    const catalog = this.#catalog
-    const { permit } = this
-    const timeline = this.timeline.id
     const { logs, links } = this.#pending
-    // A snapshot waits for the logs that lead to it. If there are none by the end, it is published as detached.
-    const waitingSnapshots = this.#pending.snapshots.filter(({ zxid }) => !isAtEnd && !permit.isAttached(zxid))
-    const addedSnapshots = this.#pending.snapshots
-      .filter((snapshot) => !waitingSnapshots.includes(snapshot))
-      .map((snapshot) => permit.admitSnapshot(snapshot))
-    const newlyAttached = [...this.#detached].filter(({ zxid }) => permit.isAttached(zxid))
-
-    const positions = listing === undefined || !isAtEnd ? [] : permit.newPositions(listing)
-    const recordedEpoch = catalog.state(timeline).acceptedEpoch
-    const acceptedEpoch = Math.max(listing?.acceptedEpoch ?? 0, listing?.currentEpoch ?? 0)
-    const states = acceptedEpoch > recordedEpoch ? [{ timeline, acceptedEpoch, floorZxid: 0n, closed: false }] : []
+    const { waitingSnapshots, addedSnapshots, newlyAttached } = this.#admitSnapshots(isAtEnd)
+    const positions = listing !== undefined && isAtEnd ? this.permit.newPositions(listing) : []
+    const states = this.#raisedEpochStates(listing)
     const hasData = logs.length + addedSnapshots.length > 0
-    // A timeline supersedes another only once it has data of its own.
-    const successions = hasData || catalog.history(timeline).headZxid !== undefined ? this.#successions : []
+    const successions = this.#dueSuccessions(hasData)
     const updates = [logs, links, addedSnapshots, newlyAttached, positions, states, successions]
     if (updates.every(({ length }) => length === 0)) return
 
@@ -219,6 +217,32 @@ export class Shipper {
     this.#pending = { snapshots: waitingSnapshots, logs: [], links: [] }
     if (waitingSnapshots.length === 0) this.#pendingSinceMs = undefined
     if (hasData) this.#options.onCommit([...addedSnapshots, ...logs])
+  }
+
+  /** A snapshot waits for the logs that lead to it. If there are none by the end, it is published as detached. */
+  #admitSnapshots(isAtEnd: boolean): SnapshotAdmission {
+    const waitingSnapshots: SnapshotEntry[] = []
+    const addedSnapshots: SnapshotEntry[] = []
+    for (const snapshot of this.#pending.snapshots) {
+      if (isAtEnd || this.permit.isAttached(snapshot.zxid)) addedSnapshots.push(this.permit.admitSnapshot(snapshot))
+      else waitingSnapshots.push(snapshot)
+    }
+    const newlyAttached = [...this.#detached].filter(({ zxid }) => this.permit.isAttached(zxid))
+    return { waitingSnapshots, addedSnapshots, newlyAttached }
+  }
+
+  /** The state that records the member's epoch, if that is higher than the timeline's. */
+  #raisedEpochStates(listing: Listing | undefined): TimelineState[] {
+    const timeline = this.timeline.id
+    const recordedEpoch = this.#catalog.state(timeline).acceptedEpoch
+    const acceptedEpoch = Math.max(listing?.acceptedEpoch ?? 0, listing?.currentEpoch ?? 0)
+    return acceptedEpoch > recordedEpoch ? [{ timeline, acceptedEpoch, floorZxid: 0n, closed: false }] : []
+  }
+
+  /** A timeline supersedes another only once it has data of its own. */
+  #dueSuccessions(addsData: boolean): readonly Succession[] {
+    const hasData = addsData || this.#catalog.history(this.timeline.id).headZxid !== undefined
+    return hasData ? this.#successions : []
   }
 
   async #requirePublishable(): Promise<void> {
@@ -251,18 +275,4 @@ export class Shipper {
     )
     for (const snapshot of addedSnapshots) if (snapshot.detached) this.#detached.add(snapshot)
   }
-}
-
-function startFindings({ label }: Source, { timeline, successions }: Identified): Finding[] {
-  const { id, parent, forkZxid, reason } = timeline
-  if (parent === null) return []
-  const fork = hex64(forkZxid ?? 0n)
-  const why =
-    reason === 'unproven'
-      ? `because nothing proves that it continues timeline ${parent}`
-      : `which branches from timeline ${parent} after ${fork}`
-  const startFinding = backupFinding('backup.new-timeline', 'info', `${label} starts timeline ${id}, ${why}`)
-  if (reason !== 'diverged' || !successions.some(({ source }) => source === label)) return [startFinding]
-  const rollbackMessage = `${label} does not have the transactions after ${fork} of timeline ${parent}: the ensemble went back to older data. They stay restorable with --timeline ${parent}`
-  return [startFinding, backupFinding('backup.rolled-back', 'warning', rollbackMessage)]
 }

@@ -6,17 +6,14 @@ import { findMixedBranches } from '../../../backup/legacy/branches.ts'
 import { isBlank } from '../../../backup/links.ts'
 import { liveTimelines } from '../../../backup/live-timelines.ts'
 import type { RestoreMarker } from '../../../backup/restore-marker.ts'
-import { epochOf } from '../../../formats/zxid.ts'
-import { hex64, maxOf } from '../../../support/bigint.ts'
+import { hex64 } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Listing, Source } from '../source/source.ts'
 import type { Identified, IdentifyOptions } from './identify.ts'
 import { firstUnstored, readOutline } from './outline.ts'
 import { prove, type Subject } from './proof.ts'
+import { RestoreEvidence } from './restore-evidence.ts'
 import { type Candidate, successionsOf } from './successions.ts'
-
-/** Restores raise the epoch by twice this amount, far more than elections do. */
-const EPOCH_JUMP = 0x8000
 
 /** The source has no transaction yet, so it cannot be identified. A wiped member is in this state until it has synced. */
 export class EmptySourceError extends ZkopsError {}
@@ -27,6 +24,7 @@ export class TimelineMatcher {
   readonly #listing: Listing
   /** The record that a restore or an edit left in the source's data directory. */
   readonly #marker: RestoreMarker | undefined
+  readonly #restores: RestoreEvidence
   readonly #liveIds: readonly number[]
 
   constructor(catalog: Catalog, source: Source, listing: Listing) {
@@ -36,6 +34,7 @@ export class TimelineMatcher {
     this.#listing = listing
     const isFromOtherRepository = listing.marker?.repository != null && listing.marker.repository !== id
     this.#marker = isFromOtherRepository ? undefined : listing.marker
+    this.#restores = new RestoreEvidence(catalog, listing, this.#marker)
     this.#liveIds = liveTimelines(catalog)
   }
 
@@ -131,34 +130,9 @@ export class TimelineMatcher {
     }
   }
 
-  /**
-   * Compares the source with a timeline. A restore or an edit starts a separate history even if no record conflicts, so
-   * the timeline is eligible only if it includes the source's restore, the source includes the timeline's, and no jump
-   * in the epochs separates them.
-   */
   #candidate(timeline: TimelineDocument, subject: Subject): Candidate {
-    const { id, restore, minEpoch, startZxid = 0n } = timeline
-    const marker = this.#marker
-    const content = this.#catalog.content(id)
-    const proof = prove(subject, content)
-    const isAfterMarker = this.#isAfterMarker(timeline, proof.agreed)
-    const isEmpty = isBlank(content) && marker === undefined
-    // An edit keeps the stats, so it is detected only by a later record or by the absence of earlier ones.
-    const firstZxid = subject.chain.runs[0]?.fromZxid ?? subject.chain.toZxid + 1n
-    const isAfterStart = restore === marker?.id || minEpoch !== null || maxOf(firstZxid, proof.agreed) > startZxid
-    const lowestEpoch = minEpoch ?? this.#catalog.highestEpoch(id) - EPOCH_JUMP
-    const isInEpochs = this.#sourceEpoch() >= lowestEpoch && (isEmpty || !this.#hasJumped(timeline))
-    return { ...proof, timeline, isEligible: isAfterMarker && isAfterStart && isInEpochs }
-  }
-
-  /** Whether the timeline includes the restore or edit that the source's marker records, if it has one. */
-  #isAfterMarker({ id, restore }: TimelineDocument, agreed: bigint): boolean {
-    const marker = this.#marker
-    if (marker === undefined || restore === marker.id) return true
-    const sharesLaterRecord =
-      agreed > marker.zxid && this.#catalog.content(id).logs.some(({ last }) => last.zxid > marker.zxid)
-    const beganLater = restore === null && id > (marker.lastTimeline ?? id)
-    return sharesLaterRecord || beganLater
+    const proof = prove(subject, this.#catalog.content(timeline.id))
+    return { ...proof, timeline, isEligible: this.#restores.isEligible(timeline, subject, proof.agreed) }
   }
 
   /** Prefers the timeline with the latest common record, then the live one. Extending others needs a common record. */
@@ -173,8 +147,12 @@ export class TimelineMatcher {
       if (a.agreed !== b.agreed) return Number(a.agreed - b.agreed)
       return Number(isLive(a)) - Number(isLive(b))
     }
-    const mayExtend = (candidate: Candidate): boolean =>
-      candidate.agreed > 0n || !candidate.isNew || isLive(candidate) || candidate.timeline.restore === this.#marker?.id
+    const mayExtend = (candidate: Candidate): boolean => {
+      const hasCommonRecord = candidate.agreed > 0n
+      const addsNothing = !candidate.isNew
+      const isSameRestore = candidate.timeline.restore === this.#marker?.id
+      return hasCommonRecord || addsNothing || isLive(candidate) || isSameRestore
+    }
     return candidates
       .filter((candidate) => candidate.verdict === 'continues' && candidate.isEligible && isRelated(candidate))
       .filter(mayExtend)
@@ -184,8 +162,10 @@ export class TimelineMatcher {
 
   #specifiedCandidate(candidates: readonly Candidate[], id: number): Candidate | undefined {
     const candidate = candidates.find(({ timeline }) => timeline.id === id)
-    if (candidate?.conflict === undefined) return candidate?.verdict === 'continues' ? candidate : undefined
-    throw this.#refusal(`transaction ${hex64(candidate.conflict)} differs from that of timeline ${id}`)
+    if (candidate?.conflict !== undefined) {
+      throw this.#refusal(`transaction ${hex64(candidate.conflict)} differs from that of timeline ${id}`)
+    }
+    return candidate?.verdict === 'continues' ? candidate : undefined
   }
 
   /** Returns the new timeline that the source starts. Throws if the source is unrelated to all existing timelines. */
@@ -211,11 +191,10 @@ export class TimelineMatcher {
     if (parentCandidate === undefined) throw this.#unrelatedError(candidates, { isEmpty: chain.toZxid === 0n })
 
     const { timeline, common, verdict, isEligible } = parentCandidate
-    const hasJumped = this.#hasJumped(timeline)
+    const hasJumped = this.#restores.hasJumped(timeline)
     const forkReason = verdict === 'unproven' && isEligible ? 'unproven' : 'diverged'
     const reason = isRestore || hasJumped ? 'restore' : forkReason
-    // The exact epoch of the restore is unknown. The margin admits members that have missed some elections since.
-    const minEpoch = hasJumped ? this.#sourceEpoch() - EPOCH_JUMP / 2 : null
+    const minEpoch = hasJumped ? this.#restores.estimatedMinEpoch() : null
     // An epoch link gives the exact fork point.
     const forkZxid =
       chain.links.find(({ afterZxid }) => afterZxid + 1n === parentCandidate.conflict)?.afterZxid ?? common
@@ -225,18 +204,6 @@ export class TimelineMatcher {
   #newTimelineFields(): Pick<TimelineDocument, 'id' | 'createdMs' | 'restore' | 'startZxid'> {
     const start = this.#marker ? { restore: this.#marker.id, startZxid: this.#marker.zxid } : { restore: null }
     return { id: this.#catalog.timelines.length + 1, createdMs: Date.now(), ...start }
-  }
-
-  /** The highest epoch that the source has seen. */
-  #sourceEpoch(): number {
-    const { logs, snapshots, acceptedEpoch, currentEpoch } = this.#listing
-    const lastZxid = [...logs, ...snapshots].map(({ zxid }) => zxid).reduce(maxOf, 0n)
-    return Math.max(acceptedEpoch ?? 0, currentEpoch ?? 0, Number(epochOf(lastZxid)))
-  }
-
-  /** Whether the source's epoch is so far above the timeline's that a restore must have raised it. */
-  #hasJumped({ id, minEpoch }: TimelineDocument): boolean {
-    return this.#sourceEpoch() >= Math.max(this.#catalog.highestEpoch(id), minEpoch ?? 0) + EPOCH_JUMP
   }
 
   #unrelatedError(candidates: readonly Candidate[], { isEmpty }: { readonly isEmpty: boolean }): ZkopsError {
