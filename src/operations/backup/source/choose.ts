@@ -19,6 +19,7 @@ export interface Candidates {
   open(server: InventoryServer): Promise<Source>
 }
 
+const UNREADABLE_MEMBER_CODES = ['stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs'] as const
 const NO_DATA: Vote = { currentEpoch: null, lastZxid: -1n }
 
 /** Reads the epoch and the last zxid with which the member would enter an election. */
@@ -42,33 +43,16 @@ async function readVote(
  * lack acknowledged writes, so those are compared as in an election. All sources but the result are closed.
  */
 export async function chooseSource({ servers, states, open }: Candidates, signal: AbortSignal): Promise<Source> {
-  const serves = (id: number): boolean => servesInEnsemble(states.get(id))
-  const bestFirst = (a: InventoryServer, b: InventoryServer): number =>
-    Number(serves(b.id)) - Number(serves(a.id)) || Number(a.role === 'observer') - Number(b.role === 'observer')
-  const votes: (Vote & { readonly id: number; readonly source: Source })[] = []
   const openSources: Source[] = []
+  const openAndTrack = async (server: InventoryServer): Promise<Source> => {
+    const source = await open(server)
+    openSources.push(source)
+    return source
+  }
+
   let chosenSource: Source | undefined
   try {
-    for (const [i, server] of servers.toSorted(bestFirst).entries()) {
-      const hasAlternative = votes.length > 0 || i < servers.length - 1
-      try {
-        const source = await open(server)
-        openSources.push(source)
-        const listing = await source.list()
-        // A serving member, or the only one left, is chosen without a comparison, so its last log is not read.
-        const vote = hasAlternative && !serves(server.id) ? await readVote(source, listing, signal) : NO_DATA
-        votes.push({ ...vote, id: server.id, source })
-        if (serves(server.id)) break
-      } catch (error) {
-        if (
-          !hasAlternative ||
-          !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable', 'input.no-logs')
-        ) {
-          throw error
-        }
-        warn(`${error.message}. Server ${server.id} is passed over.`)
-      }
-    }
+    const votes = await collectVotes({ servers, states, open: openAndTrack }, signal)
     const { id, source } = votes.reduce((best, next) => (electionOrder(next, best) > 0 ? next : best))
     // A member that was not compared may have newer writes than the chosen one.
     if (votes.length < states.size) warnUnlessServing(id, states.get(id))
@@ -77,6 +61,34 @@ export async function chooseSource({ servers, states, open }: Candidates, signal
   } finally {
     await Promise.all(openSources.filter((source) => source !== chosenSource).map((source) => source.close()))
   }
+}
+
+interface MemberVote extends Vote {
+  readonly id: number
+  readonly source: Source
+}
+
+/** Opens the members in order of preference, until one serves. Returns at least one vote, or throws the last error. */
+async function collectVotes({ servers, states, open }: Candidates, signal: AbortSignal): Promise<MemberVote[]> {
+  const serves = (id: number): boolean => servesInEnsemble(states.get(id))
+  const bestFirst = (a: InventoryServer, b: InventoryServer): number =>
+    Number(serves(b.id)) - Number(serves(a.id)) || Number(a.role === 'observer') - Number(b.role === 'observer')
+
+  const votes: MemberVote[] = []
+  for (const [i, server] of servers.toSorted(bestFirst).entries()) {
+    const isOnlyChoice = votes.length === 0 && i === servers.length - 1
+    try {
+      const source = await open(server)
+      const listing = await source.list()
+      // These members are chosen without a comparison, so their last log is not read.
+      if (isOnlyChoice || serves(server.id)) return [...votes, { ...NO_DATA, id: server.id, source }]
+      votes.push({ ...(await readVote(source, listing, signal)), id: server.id, source })
+    } catch (error) {
+      if (isOnlyChoice || !isCode(error, ...UNREADABLE_MEMBER_CODES)) throw error
+      warn(`${error.message}. Server ${server.id} is passed over.`)
+    }
+  }
+  return votes
 }
 
 function warnUnlessServing(id: number, state: string | undefined): void {

@@ -15,6 +15,7 @@ import { epochOf } from '../../../formats/zxid.ts'
 import { openInput } from '../../../input/open.ts'
 import { throwFileError } from '../../../support/errors.ts'
 import { statOf } from '../../../support/file-status.ts'
+import type { Finding } from '../../../support/finding.ts'
 import { textOrEmpty } from '../../../support/text-or-empty.ts'
 import { memberSettings } from './member-settings.ts'
 import { Scratch } from './scratch.ts'
@@ -36,20 +37,12 @@ export async function localSource(options: LayoutOptions, signal: AbortSignal): 
       // If the listing fails, the next call resolves the directories again.
       isSettled = false
       const listing = await listDirectories(input, input.layout)
-      const { logs, snapshots, currentEpoch } = listing
-      isSettled = logs.length > 0
-      // A server that has run may have logs elsewhere. Only a restored directory that was never started has no logs.
-      const isUnstarted = (snapshot: SourceFile): boolean => (currentEpoch ?? 0) <= epochOf(snapshot.zxid)
-      const hasRun = logs.length === 0 && (!snapshots.every(isUnstarted) || (await runningServer(root)) !== undefined)
-      const { layout } = input
-      const layoutDoubts = hasRun
-        ? (layout?.unknowns ?? []).map((fact) => unknownFinding(fact))
-        : layoutFindings(layout)
-      // Without its logs, a backup lacks everything after the last snapshot.
-      const findings = layoutDoubts.map((finding) => ({
-        ...finding,
-        severity: logs.length === 0 ? 'error' : finding.severity,
-      }))
+      const hasLogs = listing.logs.length > 0
+      isSettled = hasLogs
+      if (hasLogs) return { ...listing, findings: [...listing.findings, ...layoutFindings(input.layout)] }
+
+      const hasRun = hasJoinedLaterEpoch(listing) || (await runningServer(root)) !== undefined
+      const findings = missingLogFindings(input.layout, hasRun)
       return { ...listing, findings: [...listing.findings, ...findings] }
     },
     open: async (file) =>
@@ -57,6 +50,17 @@ export async function localSource(options: LayoutOptions, signal: AbortSignal): 
     isRunning: async () => (await runningServer(root)) !== undefined,
     close: () => scratch.remove(),
   }
+}
+
+function hasJoinedLaterEpoch({ snapshots, currentEpoch }: Listing): boolean {
+  return snapshots.some(({ zxid }) => (currentEpoch ?? 0) > epochOf(zxid))
+}
+
+/** Without its logs, a backup lacks everything after the last snapshot, so every doubt about the layout is an error. */
+function missingLogFindings(layout: Layout | undefined, hasRun: boolean): Finding[] {
+  // A server that has run may have logs elsewhere. Only a restored directory that was never started has no logs.
+  const doubts = hasRun ? (layout?.unknowns ?? []).map((fact) => unknownFinding(fact)) : layoutFindings(layout)
+  return doubts.map((finding) => ({ ...finding, severity: 'error' }))
 }
 
 export const pathOf = ({ logs, snapshots }: Directories, { kind, name }: SourceFile): string =>

@@ -15,24 +15,39 @@ export function memberSettings(
   id: number | undefined,
   root?: string,
 ): Pick<Listing, 'voters' | 'findings'> {
-  const settingsIn = (file: string | null | undefined): readonly Setting[] => {
-    const bytes = file ? attempt(() => readFileSync(file)) : undefined
-    return bytes === undefined ? [] : settingsOf(file!, parseProperties(bytes))
-  }
-  const settings = settingsIn(config)
-  const settingOf = (name: string): string | undefined => settings.findLast(({ key }) => key === name)?.value
-  const dynamicConfigFile = settingOf('dynamicConfigFile')
+  const settings = readSettings(config)
+  const dynamicConfigFile = lastValue(settings, 'dynamicConfigFile')
   const dynamicPath = root && dynamicConfigFile ? root + resolve('/', dynamicConfigFile) : dynamicConfigFile
-  const ensemble = readEnsemble([...settings, ...settingsIn(dynamicPath)])
+  const ensemble = readEnsemble([...settings, ...readSettings(dynamicPath)])
   const isStandalone = settings.length > 0 && ensemble.servers.size <= 1 && dynamicConfigFile === undefined
-  const voters = isStandalone ? 1 : effectiveVoters(ensemble)
+  return {
+    voters: isStandalone ? 1 : effectiveVoters(ensemble),
+    findings: isObserver(id, ensemble, settings) ? observerFindings(settings, config) : [],
+  }
+}
 
-  const serverLine = id === undefined ? undefined : ensemble.servers.get(BigInt(id))
-  const role = serverLine?.role ?? settingOf('peerType')?.toLowerCase()
-  const syncEnabled = settingOf('observer.syncEnabled') ?? settingOf('syncEnabled') ?? 'true'
-  if (role !== 'observer' || syncEnabled.toLowerCase() === 'true') return { voters, findings: [] }
+/** Empty if there is no file, or if it cannot be read. */
+function readSettings(file: string | null | undefined): readonly Setting[] {
+  if (!file) return []
+  const bytes = attempt(() => readFileSync(file))
+  return bytes === undefined ? [] : settingsOf(file, parseProperties(bytes))
+}
+
+function lastValue(settings: readonly Setting[], name: string): string | undefined {
+  return settings.findLast(({ key }) => key === name)?.value
+}
+
+function isObserver(id: number | undefined, { servers }: Ensemble, settings: readonly Setting[]): boolean {
+  const serverLine = id === undefined ? undefined : servers.get(BigInt(id))
+  const role = serverLine?.role ?? lastValue(settings, 'peerType')?.toLowerCase()
+  return role === 'observer'
+}
+
+function observerFindings(settings: readonly Setting[], config: string | null): Listing['findings'] {
+  const syncEnabled = lastValue(settings, 'observer.syncEnabled') ?? lastValue(settings, 'syncEnabled') ?? 'true'
+  if (syncEnabled.toLowerCase() === 'true') return []
   const message = `the member is an observer with syncEnabled=${syncEnabled} in ${config}, so it does not log its transactions`
-  return { voters, findings: [backupFinding('backup.not-logging', 'error', message)] }
+  return [backupFinding('backup.not-logging', 'error', message)]
 }
 
 function effectiveVoters(ensemble: Ensemble): number | undefined {
