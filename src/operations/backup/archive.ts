@@ -2,6 +2,7 @@
  * backup archive: repeats the steps of `backup create` from the last position. All durable state is in the
  * repository, so after any failure, truncation or change of epoch the archiver identifies the member and starts again.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Catalog } from '../../backup/catalog.ts'
 import { backupFinding } from '../../backup/findings.ts'
@@ -9,9 +10,10 @@ import { type Repository, withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { isCode, isKind, ZkopsError } from '../../support/errors.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { Archiver, type ArchiverOptions, LAST_PASS_MS, REPEAT_FINDING_MS } from './archiver.ts'
+import { isTransient, retryFinding, retryUntilAvailable } from './archive-retry.ts'
+import { Archiver, type ArchiverOptions, LAST_PASS_MS } from './archiver.ts'
 import { lastLoggedZxid } from './ship/records.ts'
 import { EmptySourceError } from './ship/timeline-matcher.ts'
 import { localSource } from './source/local.ts'
@@ -30,45 +32,56 @@ export interface ArchiveOptions extends LayoutOptions, ArchiverOptions {
 /** Runs until the signal fires. Returns whether the last pass stored everything. Throws if it cannot start, or if the data is refused. */
 export async function archive(options: ArchiveOptions): Promise<boolean> {
   const settings = await backupSettings(options.repository)
-  // After the stop signal, the last pass has LAST_PASS_MS to finish before its work is aborted too.
-  const workController = new AbortController()
-  options.signal.addEventListener('abort', () =>
-    setTimeout(() => workController.abort(options.signal.reason), LAST_PASS_MS).unref(),
-  )
-  const openSource = async (): Promise<Source> => {
-    const candidate = await localSource(options, workController.signal)
-    await candidate.list()
-    return candidate
-  }
+  const workSignal = delayedSignal(options.signal, LAST_PASS_MS)
+  const source = await openSource(options, workSignal)
 
-  // An unattended archiver may start before the server creates its directories. In other cases, fail at once.
-  const source = await (options.noCreate ? retryUntilAvailable(openSource, options) : openSource())
   let archiver: Archiver | undefined
-  let isComplete = false
-  let failureReason = 'the logs could not be read completely'
-  const runArchiver = async (repository: Repository): Promise<void> => {
+  const access = { signal: workSignal, write: true, create: !options.noCreate }
+  const runArchiver = async (repository: Repository): Promise<LastPass> => {
     if (repository.isNew) options.onCreated(repository)
     options.onStart(source.label, repository.store.location)
-    archiver = new Archiver(new Catalog(repository, true), source, options, workController.signal)
-    isComplete = await runPasses(archiver, options)
+    archiver = new Archiver(new Catalog(repository, true), source, options, workSignal)
+    if (await runPasses(archiver, options)) return { isComplete: true }
+    return { isComplete: false, why: 'the logs could not be read completely' }
   }
 
-  const runInRepository = (): Promise<void> =>
-    withRepository(settings, { signal: workController.signal, write: true, create: !options.noCreate }, runArchiver)
   try {
-    await retryUntilAvailable(runInRepository, options).catch((error) => {
-      // An expected error after the stop signal is not thrown, but reported below as unsaved transactions.
-      if (!options.signal.aborted || !(error instanceof ZkopsError)) throw error
-      // A member without transactions leaves nothing unsaved.
-      isComplete = error instanceof EmptySourceError
-      failureReason = workController.signal.aborted ? `it took more than ${LAST_PASS_MS / 1000} s` : error.message
-    })
-    if (!isComplete) options.onFinding(await unsavedFinding(source, archiver?.storedZxid, failureReason))
-    return isComplete
+    const run = retryUntilAvailable(() => withRepository(settings, access, runArchiver), options)
+    const lastPass = await run.catch((error) => lastPassOrThrow(error, options.signal, workSignal))
+    if (!lastPass.isComplete) options.onFinding(await unsavedFinding(source, archiver?.storedZxid, lastPass.why))
+    return lastPass.isComplete
   } finally {
     await archiver?.close()
     await source.close()
   }
+}
+
+/** The outcome of the pass that follows the stop signal. */
+type LastPass = { readonly isComplete: true } | { readonly isComplete: false; readonly why: string }
+
+/** Fires `delayMs` after the stop signal, which gives the last pass time to finish before its work is aborted. */
+function delayedSignal(stopSignal: AbortSignal, delayMs: number): AbortSignal {
+  const controller = new AbortController()
+  stopSignal.addEventListener('abort', () => setTimeout(() => controller.abort(stopSignal.reason), delayMs).unref())
+  return controller.signal
+}
+
+function openSource(options: ArchiveOptions, workSignal: AbortSignal): Promise<Source> {
+  const openAndList = async (): Promise<Source> => {
+    const source = await localSource(options, workSignal)
+    await source.list()
+    return source
+  }
+  // An unattended archiver may start before the server creates its directories. In other cases, fail at once.
+  return options.noCreate ? retryUntilAvailable(openAndList, options) : openAndList()
+}
+
+/** An expected error after the stop signal is not thrown, but reported as unsaved transactions. */
+function lastPassOrThrow(error: unknown, stopSignal: AbortSignal, workSignal: AbortSignal): LastPass {
+  if (!stopSignal.aborted || !(error instanceof ZkopsError)) throw error
+  const why = workSignal.aborted ? `it took more than ${LAST_PASS_MS / 1000} s` : error.message
+  // A member without transactions leaves nothing unsaved.
+  return error instanceof EmptySourceError ? { isComplete: true } : { isComplete: false, why }
 }
 
 /** Runs a pass in each interval, and one more after the stop signal. Returns whether that one stored everything. */
@@ -82,7 +95,7 @@ async function runPasses(archiver: Archiver, { signal, intervalMs }: ArchiveOpti
     } catch (error) {
       await archiver.detach()
       if (isLast || !isTransient(error)) throw error
-      archiver.report(backupFinding('backup.retrying', 'error', `${error.message}; retrying`))
+      archiver.report(retryFinding(error))
     }
     const remainingMs = intervalMs - (performance.now() - startedMs)
     await sleep(Math.max(0, remainingMs), undefined, { signal }).catch(() => {})
@@ -104,31 +117,4 @@ function unsavedText(storedZxid: bigint | undefined, lastZxid: bigint | undefine
   if (lastZxid === storedZxid) return `the transactions up to ${hex64(lastZxid)} were stored before`
   const verb = storedZxid === undefined ? 'may not be' : 'are not'
   return `the transactions${after} up to ${hex64(lastZxid)} ${verb} backed up`
-}
-
-/** Retries startup on the errors that a running archiver retries, because an exiting sidecar makes its pod unready. */
-async function retryUntilAvailable<T>(
-  attempt: () => Promise<T>,
-  { signal, intervalMs, onFinding }: ArchiveOptions,
-): Promise<T> {
-  let lastReportedMs = 0
-  while (true) {
-    try {
-      return await attempt()
-    } catch (error) {
-      if (signal.aborted || !isTransient(error)) throw error
-      if (Date.now() - lastReportedMs >= REPEAT_FINDING_MS) {
-        lastReportedMs = Date.now()
-        onFinding(backupFinding('backup.retrying', 'error', `${error.message}; retrying`))
-      }
-      // If the stop signal ends the wait, the last attempt's error is thrown instead of the abort.
-      await sleep(intervalMs, undefined, { signal }).catch(() => Promise.reject(error))
-    }
-  }
-}
-
-function isTransient(error: unknown): error is ZkopsError {
-  if (error instanceof EmptySourceError) return true
-  if (!(error instanceof ZkopsError) || isCode(error, 'input.repository-version')) return false
-  return (['input', 'server', 'stopped', 'environment'] as const).some((kind) => isKind(error, kind))
 }

@@ -107,27 +107,20 @@ export class Archiver {
   async #store(attachment: Attachment, isLast: boolean): Promise<'complete' | 'incomplete' | 'member-changed'> {
     const { shipper, snapshots } = attachment
     const startedMs = Date.now()
-    const usualWaitMs = this.#options.intervalMs / WAITS_PER_INTERVAL
     snapshots.start(await this.#source.list())
     // A small snapshot is published in the same pass. A large one continues in the background.
-    const storedSnapshots = await snapshots.collect(isLast ? LAST_SNAPSHOT_WAIT_MS : usualWaitMs)
+    const storedSnapshots = await snapshots.collect(isLast ? LAST_SNAPSHOT_WAIT_MS : this.#usualWaitMs)
     const listing = await this.#source.list()
-    const isSame = identityOf(listing) === attachment.identity && shipper.logs.isValid()
-    const deadline = isLast ? Number.POSITIVE_INFINITY : performance.now() + this.#options.intervalMs
-    if (!isSame) return 'member-changed'
+    if (!isSameMemberData(attachment, listing)) return 'member-changed'
 
+    const deadline = isLast ? Number.POSITIVE_INFINITY : performance.now() + this.#options.intervalMs
     const logs = await shipper.logs.ship(listing, deadline)
     for (const entry of storedSnapshots.entries) shipper.addSnapshot(entry)
     await shipper.commit(listing, logs.isAtEnd)
     const findings = [...listing.findings, ...storedSnapshots.findings, ...logs.findings]
 
     const { id } = shipper.timeline
-    const waitMs = isLast ? LAST_REPLAY_WAIT_MS : usualWaitMs
-    const replayResult = await this.#replay.advance(id, this.#catalog.history(id), listing, waitMs, isLast)
-    if (replayResult?.mark !== undefined) {
-      await recordReplay(this.#catalog, 'archive', this.#replay.mark!, { isFirstOnly: true })
-      this.#hasNewData = true
-    }
+    await this.#advanceReplay(id, listing, isLast)
     if (this.#hasNewData && snapshots.isIdle) {
       findings.push(...sourceFindings(this.#catalog, id, this.#source.label, listing))
     }
@@ -138,6 +131,20 @@ export class Archiver {
     if (isComplete) await this.#confirm(shipper.timeline.id, startedMs)
     await writeIndex(this.#catalog, 'archive')
     return isComplete ? 'complete' : 'incomplete'
+  }
+
+  get #usualWaitMs(): number {
+    return this.#options.intervalMs / WAITS_PER_INTERVAL
+  }
+
+  /** Lets the background replay verify more of the timeline, and records its result. */
+  async #advanceReplay(timeline: number, listing: Listing, isLast: boolean): Promise<void> {
+    const waitMs = isLast ? LAST_REPLAY_WAIT_MS : this.#usualWaitMs
+    const replayResult = await this.#replay.advance(timeline, this.#catalog.history(timeline), listing, waitMs, isLast)
+    if (replayResult?.mark !== undefined) {
+      await recordReplay(this.#catalog, 'archive', this.#replay.mark!, { isFirstOnly: true })
+      this.#hasNewData = true
+    }
   }
 
   async close(): Promise<void> {
@@ -168,12 +175,9 @@ export class Archiver {
 
   async #attach(): Promise<Attachment> {
     const listing = await this.#source.list()
+    if (this.#attached !== undefined && isReusable(this.#attached, listing)) return this.#attached
+
     const identity = identityOf(listing)
-    const attachment = this.#attached
-    const isRefreshDue = attachment?.snapshots.isIdle && Date.now() - attachment.sinceMs > REFRESH_MS
-    const isValid =
-      attachment?.identity === identity && attachment.shipper.logs.isValid() && !attachment.shipper.permit.isStale
-    if (isValid && !isRefreshDue) return attachment
     await this.detach()
     const stop = new AbortController()
     const shipper = await Shipper.attach(await this.#catalog.refresh(), this.#source, listing, {
@@ -219,6 +223,17 @@ export class Archiver {
     this.#confirmedMs = confirmedMs
     this.#hasNewData = false
   }
+}
+
+function isSameMemberData({ identity, shipper }: Attachment, listing: Listing): boolean {
+  return identity === identityOf(listing) && shipper.logs.isValid()
+}
+
+/** Even a valid attachment is rebuilt periodically, but not while it is storing a snapshot. */
+function isReusable(attachment: Attachment, listing: Listing): boolean {
+  const { shipper, snapshots, sinceMs } = attachment
+  const isRefreshDue = snapshots.isIdle && Date.now() - sinceMs > REFRESH_MS
+  return isSameMemberData(attachment, listing) && !shipper.permit.isStale && !isRefreshDue
 }
 
 /** Changes whenever the data may have been replaced. Once a log is open, the log reader detects that instead. */

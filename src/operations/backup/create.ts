@@ -4,11 +4,8 @@
  */
 
 import { Catalog } from '../../backup/catalog.ts'
-import { Compressor } from '../../backup/compressor.ts'
 import { checkObject } from '../../backup/download.ts'
 import type { LogEntry, SnapshotEntry } from '../../backup/format.ts'
-import type { History } from '../../backup/history.ts'
-import { damagedFindings, gapsOf } from '../../backup/history-findings.ts'
 import { multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { writeIndex } from '../../backup/manifest-index.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
@@ -17,7 +14,6 @@ import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts
 import { countTransactions, spanOf } from '../../backup/spans.ts'
 import { timestampedName } from '../../backup/unique-names.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
-import { createKernel } from '../../formats/kernel/create.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
@@ -25,11 +21,9 @@ import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { lostObjects, replaceTimelineDocument, retireLostObjects } from './lost-objects.ts'
+import { type StoredBackup, storeBackup } from './create-store.ts'
 import { confirmCurrent, recordReplay } from './recorded-replay.ts'
 import { SourceReplay, type VerificationResult } from './replay-source.ts'
-import { SourceChanged } from './ship/permit.ts'
-import { Shipper } from './ship/shipper.ts'
 import { openSource, type SourceOptions } from './source/open.ts'
 import type { Listing, Source } from './source/source.ts'
 import { sourceFindings } from './source-findings.ts'
@@ -83,16 +77,7 @@ export async function createBackup(options: CreateOptions): Promise<CreateResult
     const access = { signal: options.signal, write: true, create: !options.noCreate }
     return await withRepository(settings, access, async (repository) => {
       if (repository.isNew) options.onCreated?.(repository)
-      const catalog = new Catalog(repository)
-      // If the source changes during an attempt, the next attempt starts from a new listing.
-      for (let currentListing = listing; ; currentListing = await source.list()) {
-        const replay = new SourceReplay(source, options)
-        const attempt = { ...options, startedMs, replay }
-        const result = await attemptBackup(await catalog.refresh(), source, currentListing, attempt).finally(() =>
-          replay.close(),
-        )
-        if (result !== undefined) return result
-      }
+      return backUpUntilStable(new Catalog(repository), source, listing, { ...options, startedMs })
     })
   } finally {
     await source.close()
@@ -104,65 +89,41 @@ interface Attempt extends CreateOptions {
   readonly replay: SourceReplay
 }
 
-/**
- * Stores the new files, retires lost objects, verifies the result and records the status. Returns undefined if the
- * source has changed and has to be identified again.
- */
+/** If the source changes during an attempt, the next attempt starts from a new listing. */
+async function backUpUntilStable(
+  catalog: Catalog,
+  source: Source,
+  firstListing: Listing,
+  options: Omit<Attempt, 'replay'>,
+): Promise<CreateResult> {
+  let listing = firstListing
+  while (true) {
+    const replay = new SourceReplay(source, options)
+    const attempt = attemptBackup(await catalog.refresh(), source, listing, { ...options, replay })
+    const result = await attempt.finally(() => replay.close())
+    if (result !== 'source-changed') return result
+    listing = await source.list()
+  }
+}
+
 async function attemptBackup(
   catalog: Catalog,
   source: Source,
   firstListing: Listing,
   options: Attempt,
-): Promise<CreateResult | undefined> {
+): Promise<CreateResult | 'source-changed'> {
   const { repository } = catalog
-  const newObjects: (LogEntry | SnapshotEntry)[] = []
-  const lostEntries = await lostObjects(catalog)
-  const shipper = await Shipper.attach(catalog, source, firstListing, {
-    ...options,
-    kind: 'create',
-    kernel: createKernel(),
-    compressor: new Compressor({ parallel: true }),
-    lost: new Set(lostEntries.map(({ key }) => key)),
-    onStore: (zxid, listing) => options.replay.advance(zxid, listing),
-    onCommit: (objects) => newObjects.push(...objects),
-  })
-  const timeline = shipper.timeline.id
-  const oldGaps = gapsOf(catalog.history(timeline))
-  const shipment = await shipFiles(shipper, source, firstListing, options)
-  if (shipment === undefined) return undefined
-  const { listing, findings } = shipment
+  const stored = await storeBackup(catalog, source, firstListing, options)
+  if (stored === 'source-changed') return stored
+  const { timeline, history, newObjects } = stored
 
-  await replaceTimelineDocument(catalog, shipper.timeline)
-  findings.push(...(await retireLostObjects(catalog, timeline, lostEntries)), ...damagedFindings(catalog, 'warning'))
-  const history = catalog.history(timeline)
-  if (history.headZxid === undefined) {
-    throw new ZkopsError('input.no-snapshots', `${source.label} contains no intact snapshot or transaction`, {
-      hint: 'To find the cause, run "zkops data doctor" on the data directory.',
-    })
-  }
-
-  const verification = await verifyStored(catalog, { timeline, history, listing, newObjects }, options)
-  // A failed replay has already reported the digest mismatch, so the duplicate finding is dropped.
-  const hasReplayFailed = verification?.mark?.failed === true
-  const historyFindings = sourceFindings(catalog, timeline, source.label, listing, oldGaps).filter(
-    ({ code }) => code !== 'backup.digest' || !hasReplayFailed,
-  )
-  findings.push(...(verification?.findings ?? []), ...historyFindings, ...multipleTimelineFindings(catalog))
-  // The backup is recorded as current unless there is an error other than a digest mismatch.
-  if (!hasError(findings.filter(({ code }) => code !== 'backup.digest'))) {
-    const status = { confirmedMs: options.startedMs, source: source.label, serverSeen: await source.isRunning() }
-    const servedMs = source.isServing ? options.startedMs : undefined
-    await confirmCurrent(catalog, timeline, { name: timestampedName(), ...status, servedMs })
-  }
+  const verification = await verifyStored(catalog, stored, options)
+  const findings = collectFindings(catalog, source, stored, verification)
+  if (countsAsCurrent(findings)) await recordStatus(catalog, source, timeline, options.startedMs)
   await writeIndex(catalog, 'create', UNSETTLED_MANIFESTS)
 
   const { ranges, gaps } = await summaryOf(catalog, timeline, history, options.signal)
-  const readBack = {
-    check: 'objects',
-    ok: true,
-    detail: `${plural(newObjects.length, 'new object')} read back with the same SHA-256`,
-  }
-  const verified = verification === undefined ? [] : [readBack, verification.check]
+  const verified = verification === undefined ? [] : [readBackCheck(newObjects.length), verification.check]
   return {
     repository: repository.store.location,
     created: repository.isNew,
@@ -174,13 +135,6 @@ async function attemptBackup(
     verified,
     findings,
   }
-}
-
-interface StoredBackup {
-  readonly timeline: number
-  readonly history: History
-  readonly listing: Listing
-  readonly newObjects: readonly (LogEntry | SnapshotEntry)[]
 }
 
 /** Reads the new objects back, and replays the newest state. Undefined if an earlier backup has replayed that state. */
@@ -199,36 +153,36 @@ async function verifyStored(
   return verification
 }
 
-/** Stores and publishes the new files. Returns undefined if the source has to be identified again. */
-async function shipFiles(
-  shipper: Shipper,
+function collectFindings(
+  catalog: Catalog,
   source: Source,
-  firstListing: Listing,
-  options: TaskContext,
-): Promise<{ listing: Listing; findings: Finding[] } | undefined> {
-  const findings = [...shipper.findings]
-  try {
-    // The logs are listed and read last, so that they reach the end of every fuzzy snapshot.
-    for (const file of shipper.newSnapshots(firstListing)) {
-      const outcome = await shipper.storeSnapshot(file)
-      if (outcome === undefined) continue
-      const isDamageFinding = 'code' in outcome
-      if (isDamageFinding) findings.push(outcome)
-      else shipper.addSnapshot(outcome)
-    }
+  { timeline, listing, oldGaps, findings }: StoredBackup,
+  verification: VerificationResult | undefined,
+): Finding[] {
+  // A failed replay has already reported the digest mismatch, so the duplicate finding is dropped.
+  const hasReplayFailed = verification?.mark?.failed === true
+  const allHistoryFindings = sourceFindings(catalog, timeline, source.label, listing, oldGaps)
+  const historyFindings = hasReplayFailed ? withoutDigestMismatch(allHistoryFindings) : allHistoryFindings
+  return [...findings, ...(verification?.findings ?? []), ...historyFindings, ...multipleTimelineFindings(catalog)]
+}
 
-    const listing = await source.list()
-    findings.push(...listing.findings, ...(await shipper.logs.ship(listing)).findings)
-    if (!(await shipper.permit.holds())) return undefined
-    await shipper.commit(listing)
-    return { listing, findings }
-  } catch (error) {
-    if (!(error instanceof SourceChanged)) throw error
-    return undefined
-  } finally {
-    await shipper.logs.close()
-    options.progress.finish()
-  }
+function countsAsCurrent(findings: readonly Finding[]): boolean {
+  return !hasError(withoutDigestMismatch(findings))
+}
+
+function withoutDigestMismatch(findings: readonly Finding[]): Finding[] {
+  return findings.filter(({ code }) => code !== 'backup.digest')
+}
+
+/** Records that the timeline was up to date when the backup started. */
+async function recordStatus(catalog: Catalog, source: Source, timeline: number, startedMs: number): Promise<void> {
+  const status = { confirmedMs: startedMs, source: source.label, serverSeen: await source.isRunning() }
+  const servedMs = source.isServing ? startedMs : undefined
+  await confirmCurrent(catalog, timeline, { name: timestampedName(), ...status, servedMs })
+}
+
+function readBackCheck(objectCount: number): Check {
+  return { check: 'objects', ok: true, detail: `${plural(objectCount, 'new object')} read back with the same SHA-256` }
 }
 
 function summarizeAdded(objects: readonly (LogEntry | SnapshotEntry)[]): Added {

@@ -5,6 +5,7 @@ import {
   DATA_KEY,
   type LogEntry,
   lastZxidOf,
+  type Manifest,
   type SnapshotEntry,
   type Succession,
   type TimelineState,
@@ -41,7 +42,7 @@ export function stateOf(states: readonly TimelineState[], id: number): TimelineS
 }
 
 export function selectDeletions(catalog: Catalog, storedObjects: readonly ObjectEntry[], policy: Policy): Deletions {
-  const { nowMs, cutoffMs, states, statuses } = policy
+  const { nowMs, states } = policy
   const isExpired = (entry: Entry): boolean => {
     const { closed, floorZxid } = stateOf(states, entry.timeline)
     return closed || lastZxidOf(entry) < floorZxid
@@ -50,28 +51,41 @@ export function selectDeletions(catalog: Catalog, storedObjects: readonly Object
   const expired = catalogEntries.filter(isExpired)
   const keptKeys = new Set(catalogEntries.filter((entry) => !isExpired(entry)).map(({ key }) => key))
 
-  const manifestEntries = (key: string): Entry[] => [
-    ...catalog.manifests.get(key)!.snapshots,
-    ...catalog.manifests.get(key)!.logs,
-  ]
-  const referencedKeys = new Set([...catalog.manifests.keys()].flatMap(manifestEntries).map(({ key }) => key))
-  const deletedObjects = storedObjects.filter(({ key, modifiedMs }) => {
+  const data = unusedObjects(catalog, storedObjects, keptKeys, nowMs)
+
+  const storedKeys = storedObjects.map(({ key }) => key)
+  const replacedManifests = storedKeys.filter((key) => catalog.isReplaced(key))
+  const removesData = data.length > 0 || expired.length > 0
+  const emptiedManifests = removesData ? storedKeys.filter((key) => isEmptiedManifest(catalog, key, keptKeys)) : []
+  return { expired, data, metadata: [...replacedManifests, ...emptiedManifests, ...oldStatusKeys(policy)] }
+}
+
+const entriesOf = ({ snapshots, logs }: Manifest): Entry[] => [...snapshots, ...logs]
+
+function unusedObjects(
+  catalog: Catalog,
+  storedObjects: readonly ObjectEntry[],
+  keptKeys: ReadonlySet<string>,
+  nowMs: number,
+): ObjectEntry[] {
+  const referencedKeys = new Set([...catalog.manifests.values()].flatMap(entriesOf).map(({ key }) => key))
+  return storedObjects.filter(({ key, modifiedMs }) => {
     if (!DATA_KEY.test(key) || keptKeys.has(key)) return false
     // An object that no manifest lists may belong to a running backup, so it is deleted only after a grace period.
     return referencedKeys.has(key) || modifiedMs < nowMs - ORPHAN_GRACE_MS
   })
+}
 
-  const isObsoleteManifest = (key: string): boolean =>
-    catalog.manifests.has(key) && manifestEntries(key).every((entry) => !keptKeys.has(entry.key))
+/** Whether the key is that of a manifest none of whose objects is kept. */
+function isEmptiedManifest(catalog: Catalog, key: string, keptKeys: ReadonlySet<string>): boolean {
+  const manifest = catalog.manifests.get(key)
+  return manifest !== undefined && entriesOf(manifest).every((entry) => !keptKeys.has(entry.key))
+}
+
+/** The statuses from before the retention window, except for the newest of each timeline. */
+function oldStatusKeys({ statuses, cutoffMs }: Policy): string[] {
   const isNewestOfTimeline = (status: BackupStatus): boolean =>
     status === statuses.find(({ timeline }) => timeline === status.timeline)
   const oldStatuses = statuses.filter((status) => status.confirmedMs < cutoffMs && !isNewestOfTimeline(status))
-  const storedKeys = storedObjects.map(({ key }) => key)
-  const metadata = [
-    ...storedKeys.filter((key) => catalog.isReplaced(key)),
-    // Manifests without a kept entry are deleted only if this expiry also removes backup data.
-    ...(deletedObjects.length + expired.length === 0 ? [] : storedKeys.filter(isObsoleteManifest)),
-    ...oldStatuses.map(({ key }) => key),
-  ]
-  return { expired, data: deletedObjects, metadata }
+  return oldStatuses.map(({ key }) => key)
 }

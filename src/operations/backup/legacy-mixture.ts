@@ -1,6 +1,8 @@
 /*
  * Finds the point at which an earlier release appended the transactions of one branch to those of another. Without
  * digests, only the content reveals this: a server never logs a transaction that is inconsistent with its tree.
+ *
+ * A "piece" is the part of a stored log that a replay uses, and a "boundary" is a piece at which another branch may begin.
  */
 
 import type { Base, History, Piece } from '../../backup/history.ts'
@@ -27,30 +29,45 @@ export async function findMixture(
 ): Promise<number | undefined> {
   if (proof.verdict !== 'unproved' && proof.verdict !== 'differs') return undefined
   const replayedPieces = history.between(base.afterZxid, toZxid)
-  // A branch can begin at a log that was stored unchecked, starts inside an epoch, and follows a pause for a restart.
-  const boundaries = replayedPieces.filter(
-    ({ log, fromZxid }) =>
-      log.compared !== true &&
-      fromZxid === log.first.zxid &&
-      fromZxid > base.fromZxid &&
-      counterOf(fromZxid) > 1n &&
-      log.first.timeMs - (history.timeOf(fromZxid - 1n) ?? 0) >= RESTART_MS,
-  )
+  const boundaries = replayedPieces.filter((piece) => mayBeginBranch(piece, base, history))
   if (boundaries.length === 0) return undefined
 
   // If the digests match up to a boundary and differ from there on, the snapshot is not the cause, so the other branch
   // begins at that boundary.
   const mismatchBoundary = boundaries.find(({ fromZxid }) => fromZxid === proof.firstMismatch?.zxid)
-  if (
-    mismatchBoundary !== undefined &&
-    replayedPieces.some(({ toZxid: end }) => base.fromZxid < end && end < mismatchBoundary.fromZxid)
-  ) {
+  if (mismatchBoundary !== undefined && followsReplayedPiece(mismatchBoundary, base, replayedPieces)) {
     return mismatchBoundary.log.first.timeMs
   }
 
-  // Otherwise the logs are replayed strictly. The first inconsistent transaction may come after the restore point, so
-  // the last log is read to its end.
+  // The first inconsistent transaction may come after the restore point, so the last log is read to its end.
   const pieces = history.between(base.afterZxid, replayedPieces.at(-1)!.log.last.zxid)
+  const boundary = await boundaryByStrictReplay(repository, base, pieces, boundaries, context)
+  return boundary?.log.first.timeMs
+}
+
+/** A branch can begin at a log that was stored unchecked, starts inside an epoch, and follows a pause for a restart. */
+function mayBeginBranch({ log, fromZxid }: Piece, base: Base, history: History): boolean {
+  if (log.compared === true) return false
+  const startsLogAfterBase = fromZxid === log.first.zxid && fromZxid > base.fromZxid
+  const isInsideEpoch = counterOf(fromZxid) > 1n
+  if (!startsLogAfterBase || !isInsideEpoch) return false
+
+  const pauseMs = log.first.timeMs - (history.timeOf(fromZxid - 1n) ?? 0)
+  return pauseMs >= RESTART_MS
+}
+
+function followsReplayedPiece(boundary: Piece, base: Base, replayedPieces: readonly Piece[]): boolean {
+  return replayedPieces.some(({ toZxid }) => base.fromZxid < toZxid && toZxid < boundary.fromZxid)
+}
+
+/** Fetches and replays the pieces, and returns the last boundary at or before the first inconsistent transaction. */
+async function boundaryByStrictReplay(
+  repository: Repository,
+  base: Base,
+  pieces: readonly Piece[],
+  boundaries: readonly Piece[],
+  context: TaskContext,
+): Promise<Piece | undefined> {
   const snapshots = base.snapshot === null ? [] : [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
   const { directory, juteMaxbuffer, remove } = await materialize(repository, { snapshots, pieces }, context)
   try {
@@ -62,7 +79,7 @@ export async function findMixture(
     for await (const batch of logs.read()) {
       if (batch.kind !== 'records') continue
       const conflict = findConflict(replay, batch, base.fromZxid, boundaries)
-      if (conflict !== undefined) return conflict.boundary?.log.first.timeMs
+      if (conflict !== undefined) return conflict.boundary
     }
     return undefined
   } finally {

@@ -84,17 +84,29 @@ export function restoreRefusal(
   bytes: number,
   requiredProperties: readonly RequiredProperty[],
 ): Refusal | null {
-  const { executor, survey } = site
+  const { dataDir, dataLogDir } = site.survey
   // A server writes a second snapshot when it starts.
-  for (const [directory, neededBytes] of [
-    [survey.dataDir, 2 * bytes + OVERHEAD_BYTES],
-    [survey.dataLogDir, OVERHEAD_BYTES],
-  ] as const) {
-    const freeBytes = directory?.disk?.freeBytes ?? neededBytes
-    const why = `${directory?.path} on ${siteName(site)} has no space for the restored tree. Enlarge the volume, or free space with zkops data purge`
-    if (freeBytes < neededBytes) return refusal('disk', why, { neededBytes, freeBytes })
-  }
+  const snapshotBytes = 2 * bytes
+  return (
+    spaceRefusal(site, dataDir, snapshotBytes + OVERHEAD_BYTES) ??
+    spaceRefusal(site, dataLogDir, OVERHEAD_BYTES) ??
+    configRefusal(site, requiredProperties)
+  )
+}
 
+/** A directory whose free space is unknown is accepted. */
+function spaceRefusal(
+  site: MemberSite,
+  directory: MemberSite['survey']['dataDir'],
+  neededBytes: number,
+): Refusal | null {
+  const freeBytes = directory?.disk?.freeBytes ?? neededBytes
+  const why = `${directory?.path} on ${siteName(site)} has no space for the restored tree. Enlarge the volume, or free space with zkops data purge`
+  return freeBytes < neededBytes ? refusal('disk', why, { neededBytes, freeBytes }) : null
+}
+
+function configRefusal(site: MemberSite, requiredProperties: readonly RequiredProperty[]): Refusal | null {
+  const { executor, survey } = site
   const nextStart = nextStartOf(executor.id, survey)
   const isConfigUnknown = typeof nextStart === 'string'
   if (isConfigUnknown) {

@@ -2,25 +2,29 @@
 
 import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'
-import { backupFinding } from '../../backup/findings.ts'
 import { withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
-import { bundleId } from '../../change/files/undo-bundle.ts'
 import { splitServerList } from '../../config/profiles/members.ts'
 import { directoryChange, removalOf } from '../../datadir/directory-change.ts'
-import { inheritedOwner } from '../../datadir/new-directory.ts'
 import { obstacle } from '../../datadir/target-checks.ts'
-import { type DataDirectory, plannedRestore } from '../../datadir/write/restored.ts'
+import { plannedRestore } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
-import { type Change, emptyPlan, makePlan, refusedChange, reversibleStep, withNotes } from '../../support/change.ts'
+import {
+  type Change,
+  emptyPlan,
+  makePlan,
+  type PlanStep,
+  refusedChange,
+  reversibleStep,
+  withNotes,
+} from '../../support/change.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { releaseFor } from '../config/lint.ts'
-import { generateMembers, type MembersOptions, type WantedMembers, wantedMembers } from '../recover/members.ts'
-import { deploySteps } from '../recover/next-steps.ts'
+import { type MembersOptions, type WantedMembers, wantedMembers } from '../recover/members.ts'
 import type { RecoverOptions } from '../recover/recover.ts'
-import { launcherTexts } from '../snapshot/build/server-settings.ts'
+import { ensembleLayout, type RestoreLayout, standaloneLayout } from './restore-layout.ts'
 import { restoreParts } from './restore-parts.ts'
 import { type RestoredTree, restoredTree } from './restored-tree.ts'
 
@@ -87,64 +91,40 @@ async function planRestore(
   // Servers have maintained /zookeeper/config since 3.5.
   const releaseOfData = draft.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'
   const release = releaseFor(options.zookeeper ?? newMembers?.zookeeper ?? releaseOfData)
-  const generation = isStandalone
-    ? undefined
-    : generateMembers(newMembers, release, options, draft.required, bundleId(KIND))
-  const generated = generation?.generated ?? []
-  const launcherFiles = isStandalone ? launcherTexts(draft.required) : []
-  // `serverEntries` and `subdirectories` are in the order of `generated`.
-  const serverEntries = generated.map(({ own: server }) => `server.${server.id}=${server.value}`)
+  const layout = isStandalone
+    ? standaloneLayout(draft.required, output)
+    : ensembleLayout(newMembers, release, draft.required, options)
 
-  const step = (action: string, target: string, detail: string) => reversibleStep(action, join(output, target), detail)
-  const subdirectories = isStandalone ? [''] : generated.map(({ own: server }) => String(server.id))
-  const epochDetail = `${epoch?.accepted}: the highest epoch in the repository is ${highestEpoch}`
-  const steps = [
-    ...subdirectories.map((subdirectory, i) =>
-      step('write', join(subdirectory, 'version-2', draft.name), i === 0 ? draft.detail : 'identical copy'),
-    ),
-    ...(epoch === undefined ? [] : [step('raise epoch', '*/version-2/acceptedEpoch', epochDetail)]),
-    ...launcherFiles.map(({ name }) => step('configure', name, `copy it next to zoo.cfg: ${base.jvmFlags.join(' ')}`)),
-    ...generated.map(({ installer: { files } }, i) =>
-      step('configure', subdirectories[i]!, `${serverEntries[i]} (${files.map(({ name }) => name).join(', ')})`),
-    ),
-  ]
+  const steps = snapshotSteps(restored, layout, output)
+  if (epoch !== undefined) {
+    const detail = `${epoch.accepted}: the highest epoch in the repository is ${highestEpoch}`
+    steps.push(reversibleStep('raise epoch', join(output, '*/version-2/acceptedEpoch'), detail))
+  }
+  steps.push(...layout.configureSteps)
   const plan = makePlan({ kind: KIND, base, steps, loses, undo: `The backups are not changed; ${removalOf(output)}.` })
 
-  const defaultsWarning = 'no --from was passed, so the members get minimal settings'
-  const findings = [
-    ...fetched.findings,
-    ...draft.findings,
-    ...(newMembers?.plain ? [backupFinding('backup.default-settings', 'warning', defaultsWarning)] : []),
-  ]
-  const refused = draft.refused ?? epoch?.refused ?? generation?.refused ?? null
+  const findings = [...fetched.findings, ...draft.findings, ...layout.findings]
+  const refused = draft.refused ?? epoch?.refused ?? layout.refused
   if (refused !== null) return refusedChange(plan, refused, findings)
 
   const notes = [
     ...parts.notes,
     ...requirementNotes(draft.required),
     'later backups of this data start a new timeline. To restore onto the servers of an inventory, pass --ensemble and --install',
-    ...deploymentNotes(isStandalone ? undefined : generated, output),
+    ...layout.deploymentNotes(),
   ]
-  const directories = subdirectories.map(
-    (subdirectory, i): DataDirectory => ({
-      subdirectory,
-      files: [...parts.files, ...(generated[i]?.installer.files ?? launcherFiles)],
-    }),
-  )
+  const directories = layout.directories.map(({ subdirectory, files }) => ({
+    subdirectory,
+    files: [...parts.files, ...files],
+  }))
   const plannedFiles = plannedRestore(draft.content, directories, options)
-  return directoryChange(withNotes(plan, notes), findings, plannedFiles, () => parts.write(serverEntries, directories))
+  const write = () => parts.write(layout.serverEntries, directories)
+  return directoryChange(withNotes(plan, notes), findings, plannedFiles, write)
 }
 
-/** `generated` is undefined for a standalone server. */
-function deploymentNotes(generated: Parameters<typeof deploySteps>[0] | undefined, output: string): string[] {
-  if (generated === undefined) {
-    return [
-      'the stored membership (/zookeeper/config) is cleared. For an ensemble, pass --server',
-      `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner`,
-    ]
-  }
-  return [
-    'the stored membership (/zookeeper/config) is replaced, so the new members contact only each other',
-    ...deploySteps(generated, output),
-  ]
+function snapshotSteps({ draft }: RestoredTree, { directories }: RestoreLayout, output: string): Omit<PlanStep, 'n'>[] {
+  return directories.map(({ subdirectory }, i) => {
+    const path = join(output, subdirectory, 'version-2', draft.name)
+    return reversibleStep('write', path, i === 0 ? draft.detail : 'identical copy')
+  })
 }

@@ -1,30 +1,20 @@
 /* Replays every range of a repository from each snapshot to the next, and compares the digests. */
 
-import { Catalog } from '../../backup/catalog.ts'
+import type { Catalog } from '../../backup/catalog.ts'
 import type { ReplayMark } from '../../backup/format.ts'
-import { type Base, type History, historyOf } from '../../backup/history.ts'
+import { historyOf } from '../../backup/history.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
-import { materialize } from '../../backup/materialize.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
-import { hex64, minOf } from '../../support/bigint.ts'
+import { minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
-import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import { LIMITS } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { noProgress, type TaskContext } from '../../support/progress.ts'
 import { findMixture } from './legacy-mixture.ts'
-import { type ReplayResult, replay } from './replay.ts'
-
-/** The directory of the fetched files, which means nothing to the reader of a finding. */
-const TEMPORARY_PATH = /\S*zkops-backup-\S*\//
-
-interface ReplayRange {
-  readonly timeline: number
-  readonly history: History
-  readonly base: Base
-  readonly toZxid: bigint
-}
+import type { ReplayResult } from './replay.ts'
+import { type ReplayRange, verifyRange } from './verify-range.ts'
 
 /**
  * One range per snapshot, which ends at the next snapshot or where its logs end. A later branch of a timeline omits the
@@ -79,7 +69,7 @@ export async function checkChains(
   const replayRanges = replayRangesOf(catalog, excludedKeys)
   context.progress.start('replaying snapshots', replayRanges.length)
   for (const [i, replayRange] of replayRanges.entries()) {
-    const result = await replayFrom(catalog, replayRange.history, replayRange.base, replayRange.toZxid, context.signal)
+    const result = await verifyRange(catalog, replayRange, context.signal)
     if (result !== undefined) {
       // A rollback divides the timeline into branches, which changes the ranges, so the check starts again.
       if (await recordRollback(catalog, replayRange, result, context)) {
@@ -127,52 +117,4 @@ function summarizeReplays(results: readonly ReplayResult[]): { check: Check; fin
   if (!hasDigests) return { check: chainCheck(null, `${replayedText}, but the data has no digests`), findings }
   const rest = unprovedResults.length === 0 ? '' : `; ${sum('txns', unprovedResults)} ${LIMITS.notComparable}`
   return { check: chainCheck(true, `${replayedText}, all ${sum('checked')} compared digests match${rest}`), findings }
-}
-
-/** Returns undefined if the objects expire during the replay. */
-async function replayFrom(
-  catalog: Catalog,
-  history: History,
-  base: Base,
-  toZxid: bigint,
-  signal: AbortSignal,
-): Promise<ReplayResult | undefined> {
-  const context = { signal, progress: noProgress }
-  const attempt = async (bases: readonly Base[]): Promise<ReplayResult> => {
-    const snapshots = bases.flatMap(({ snapshot, afterZxid }) => (snapshot === null ? [] : [{ snapshot, afterZxid }]))
-    const pieces = history.between(bases[0]!.afterZxid, toZxid)
-    const { directory, juteMaxbuffer, remove } = await materialize(catalog.repository, { snapshots, pieces }, context)
-    const directories = { snapshots: [directory], logs: pieces.length === 0 ? [] : [directory] }
-    return replay({ ...context, ...directories, juteMaxbuffer }).finally(remove)
-  }
-
-  try {
-    const result = await attempt([base])
-    // A restart can leave a stale digest in a snapshot. The tree is then verified from the previous snapshot and logs.
-    const previousBase = history.bases.findLast(
-      (earlier) => earlier.afterZxid < base.afterZxid && earlier.toZxid >= base.fromZxid,
-    )
-    const isStale = result.findings.length > 0 && result.proof.txns === 0 && previousBase !== undefined
-    const { proof, findings } = isStale ? await attempt([previousBase, base]) : result
-    const where = base.snapshot === null ? {} : { file: catalog.repository.name(base.snapshot.key) }
-    return {
-      proof,
-      findings: findings.map((finding) => ({
-        ...finding,
-        ...where,
-        message: finding.message.replace(TEMPORARY_PATH, ''),
-      })),
-    }
-  } catch (error) {
-    if (!isCode(error, 'input.damaged-object', 'input.no-snapshots')) throw error
-    const currentObjects = (await new Catalog(catalog.repository).refresh()).objects()
-    const hasExpired =
-      error.code === 'input.damaged-object' &&
-      !currentObjects.some(({ key }) => catalog.repository.name(key) === error.file)
-    if (hasExpired) return undefined
-    throw new ZkopsError(
-      'input.damaged-object',
-      `cannot replay the backup from ${hex64(base.afterZxid)}: ${error.message}`,
-    )
-  }
 }
