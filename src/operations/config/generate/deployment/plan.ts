@@ -6,22 +6,17 @@ import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import { persistentInitializeFindings } from '../extras/compose.ts'
 import { firstStartFindings } from '../extras/first-start.ts'
-import { jobSteps, repositoryStep } from '../extras/job-steps.ts'
-import { nagiosSteps } from '../extras/monitoring.ts'
 import type { NewFile } from '../files.ts'
 import type { GenerateOptions } from '../generate.ts'
 import { checkMembership, type MembershipChange, OVERRIDE } from '../membership/check.ts'
 import { REINSTALL, type Rollout } from '../membership/judge-change.ts'
-import { isChanged } from '../output.ts'
 import { ComposeDeployment } from './compose.ts'
 import { type Deployment, type DeploymentInputs, MIN_ROLLING_VOTERS, shell } from './deployment.ts'
 import { HostDeployment } from './hosts.ts'
 import { type ContainerTarget, containerInventory } from './inventory.ts'
 import { KubernetesDeployment } from './kubernetes.ts'
+import { pendingJobSteps } from './pending-jobs.ts'
 import { deploymentSteps } from './steps.ts'
-
-const ALERTS = 'prometheus/alerts.yml'
-const ALERTS_STEP = `Load ${ALERTS} only once the members run with these files and the job reaches their client ports. For other ensembles, see "Prometheus" in zkops help monitoring.`
 
 export interface PlanInputs extends Omit<DeploymentInputs, 'target'> {
   /** The files generated for --with. */
@@ -55,7 +50,6 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
   })
   const { refusal: planRefusal, rollout, detour } = chooseRollout(deployments, membership, options)
 
-  const isNew = ({ from }: Deployment): boolean => from === undefined
   const findings = [
     ...(membership?.findings ?? []),
     ...inventory.findings,
@@ -74,15 +68,15 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
   }
 
   const isUpdate = !deployments.every(isNew)
-  // A first deployment installs every job, and an update only those whose files change.
-  const needsInstalling = (name: string): boolean => !isUpdate || isChanged(output, name)
   const next = [
     ...(options.adopted === undefined ? [] : profileSteps(inputs, options)),
     ...deployments.flatMap((deployment) => deploymentSteps(deployment, rollout, options.superuser)),
-    ...pendingJobSteps(inputs, options, onHosts, needsInstalling),
+    ...pendingJobSteps(inputs, options, { onHosts, isUpdate }),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
 }
+
+const isNew = ({ from }: Deployment): boolean => from === undefined
 
 interface RolloutChoice {
   readonly rollout: Rollout | undefined
@@ -153,22 +147,4 @@ function inventoryFlags({ inventory, ensemble, found }: GenerateOptions): string
   if (found?.source.kind === 'host') return addressFlags(found.source)
   if (inventory === undefined) return []
   return ['--inventory', inventory, ...(ensemble === undefined ? [] : ['--ensemble', ensemble])]
-}
-
-function pendingJobSteps(
-  { output, generated, extras }: PlanInputs,
-  { backup, name: ensemble }: GenerateOptions,
-  onHosts: boolean,
-  isPending: (name: string) => boolean,
-): string[] {
-  const pendingFiles = extras.filter(({ name }) => isPending(name))
-  // The expiry job names the repository, so its file changes whenever the repository does.
-  const hasNewRepository = pendingFiles.some(({ name }) => name.includes('/zkops-backup-expire'))
-  const hostMembers = onHosts ? generated.map(({ member }) => member) : []
-
-  const steps: string[] = []
-  if (onHosts && backup !== undefined && hasNewRepository) steps.push(repositoryStep(generated[0]!, backup))
-  steps.push(...jobSteps(extras, hostMembers, output.directory, isPending))
-  if (pendingFiles.some(({ name }) => name === ALERTS)) steps.push(ALERTS_STEP)
-  return [...steps, ...nagiosSteps(pendingFiles, output.directory, ensemble)]
 }

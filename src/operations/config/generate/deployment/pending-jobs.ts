@@ -1,0 +1,34 @@
+/* The steps that install the scheduled jobs and the monitoring files which --with has generated. */
+
+import { jobSteps, repositoryStep } from '../extras/job-steps.ts'
+import { nagiosSteps } from '../extras/monitoring.ts'
+import type { NewFile } from '../files.ts'
+import type { GenerateOptions } from '../generate.ts'
+import { isChanged } from '../output.ts'
+import type { DeploymentInputs } from './deployment.ts'
+
+const ALERTS = 'prometheus/alerts.yml'
+const ALERTS_STEP = `Load ${ALERTS} only once the members run with these files and the job reaches their client ports. For other ensembles, see "Prometheus" in zkops help monitoring.`
+
+interface JobInputs extends Pick<DeploymentInputs, 'output' | 'generated'> {
+  readonly extras: readonly NewFile[]
+}
+
+export function pendingJobSteps(
+  { output, generated, extras }: JobInputs,
+  { backup, name: ensemble }: GenerateOptions,
+  { onHosts, isUpdate }: { readonly onHosts: boolean; readonly isUpdate: boolean },
+): string[] {
+  // A first deployment installs every job, and an update only those whose files change.
+  const isPending = (name: string): boolean => !isUpdate || isChanged(output, name)
+  const pendingFiles = extras.filter(({ name }) => isPending(name))
+  // The expiry job names the repository, so its file changes whenever the repository does.
+  const hasNewRepository = pendingFiles.some(({ name }) => name.includes('/zkops-backup-expire'))
+  const hostMembers = onHosts ? generated.map(({ member }) => member) : []
+
+  const steps: string[] = []
+  if (onHosts && backup !== undefined && hasNewRepository) steps.push(repositoryStep(generated[0]!, backup))
+  steps.push(...jobSteps(extras, hostMembers, output.directory, isPending))
+  if (pendingFiles.some(({ name }) => name === ALERTS)) steps.push(ALERTS_STEP)
+  return [...steps, ...nagiosSteps(pendingFiles, output.directory, ensemble)]
+}
