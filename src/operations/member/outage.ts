@@ -1,4 +1,5 @@
 /* A repair while too few members run for a quorum. It also starts the members that a quorum needs, latest data first. */
+
 import { type MemberStep, shownSteps } from '../../change/member/steps.ts'
 import { canElect, type Election, lastZxidOf, latestFirst, withStarted } from '../../ensemble/start-order.ts'
 import { type Applied, type Check, makePlan, type Plan, refusedPreview, withNotes } from '../../support/change.ts'
@@ -14,6 +15,22 @@ import type { JobChange, MemberRequest } from './rehearse.ts'
 
 type UserOptions = Partial<RepairOptions>
 
+/** A prepared member that zkops can bring into the election by itself. */
+interface StartableMember extends PreparedMember {
+  readonly starting: StartingMember
+}
+
+/** One member's share of the repair. */
+interface RepairPart {
+  readonly member: StartingMember
+  readonly change: JobChange
+  /** The user has named this member. The others are started only for the quorum. */
+  readonly isSelected: boolean
+}
+
+const startsAutomatically = (member: PreparedMember | null): member is StartableMember =>
+  member?.starting?.isAutomatic === true
+
 /**
  * Plans the repair of the selected member. If zkops starts it and it would find no quorum, the plan also covers enough
  * stopped voters to form one. Each of these members is one part of the change. Throws like `planOnMember`.
@@ -21,29 +38,37 @@ type UserOptions = Partial<RepairOptions>
 export async function planMemberRepair(userOptions: UserOptions, request: MemberRequest): Promise<JobChange> {
   const requestWithReader = { ...request, readData: dataReader(request.live, request) }
   const selectedMember = await prepareMember(repairJob(userOptions), requestWithReader)
-  if (!selectedMember.starting?.isAutomatic) return selectedMember.change([])
+  if (!startsAutomatically(selectedMember)) return selectedMember.change([])
   const { needed: extraVoters, notes } = await neededMembers(selectedMember.starting, userOptions, requestWithReader)
   if (extraVoters.length === 0) {
     const change = selectedMember.change([])
     return { ...change, plan: withNotes(change.plan, notes) }
   }
 
-  const parts = [selectedMember, ...extraVoters].sort((a, b) => startOrder(a.starting!, b.starting!))
-  // Each change is planned for the case that the members before it have started.
-  const changes = parts.map((part, i) => part.change(parts.slice(0, i).map(({ starting }) => starting!)))
-  const selectedChange = changes[parts.indexOf(selectedMember)]!
-  const plan = withNotes(combinedPlan(selectedChange.plan, parts, changes, extraVoters), notes)
-  const findings = parts.flatMap((part, i) => memberFindings(changes[i]!, part.starting!.id, part === selectedMember))
-  const refused = changes.find((change) => change.refused !== null)?.refused ?? null
+  const parts = partsInStartOrder(selectedMember, extraVoters)
+  const plan = withNotes(combinedPlan(parts, extraVoters), notes)
+  const findings = parts.flatMap(memberFindings)
+  const refused = parts.find(({ change }) => change.refused !== null)?.change.refused ?? null
   if (refused !== null) return refusedPreview(plan, refused, findings)
-  return {
-    plan,
-    refused,
-    findings,
-    typed: selectedChange.typed,
-    apply: () => applyInOrder(parts, changes, selectedMember),
-  }
+  return { plan, refused, findings, typed: selectedChange(parts).typed, apply: () => applyInOrder(parts) }
 }
+
+/** Each part is planned for the case that the members before it have started. */
+function partsInStartOrder(selected: StartableMember, extraVoters: readonly StartableMember[]): readonly RepairPart[] {
+  const ordered = [selected, ...extraVoters].sort((a, b) => startOrder(a.starting, b.starting))
+  const parts: RepairPart[] = []
+  for (const prepared of ordered) {
+    const earlierMembers = parts.map(({ member }) => member)
+    parts.push({
+      member: prepared.starting,
+      change: prepared.change(earlierMembers),
+      isSelected: prepared === selected,
+    })
+  }
+  return parts
+}
+
+const selectedChange = (parts: readonly RepairPart[]): JobChange => parts.find(({ isSelected }) => isSelected)!.change
 
 /** A member that already runs comes last: it only has to be verified, which needs the quorum. */
 function startOrder(a: StartingMember, b: StartingMember): number {
@@ -53,7 +78,7 @@ function startOrder(a: StartingMember, b: StartingMember): number {
 
 interface NeededMembers {
   /** The stopped voters that complete a quorum without a loss of their own. Empty if none is needed, or too few can start. */
-  readonly needed: readonly PreparedMember[]
+  readonly needed: readonly StartableMember[]
   /** Why voters were left out. */
   readonly notes: readonly string[]
 }
@@ -69,12 +94,12 @@ async function neededMembers(
     .sort((a, b) => latestFirst(lastZxidOf(a), lastZxidOf(b)))
   // The remedy, the consent and the other choices of the user apply only to the member that was named.
   const job = repairJob({ server })
-  const extraVoters: PreparedMember[] = []
+  const extraVoters: StartableMember[] = []
   const notes: string[] = []
   for (const { id } of candidates) {
     if (canElect(election)) break
     const voter = await prepareMember(job, { ...request, id }).catch(nullOnFailure)
-    if (!voter?.starting?.isAutomatic || !voter.starting.needsStart) {
+    if (!startsAutomatically(voter) || !voter.starting.needsStart) {
       const why = voter?.change([]).refused?.why
       notes.push(`server ${id} needs a repair of its own${why === undefined ? '' : `: ${why}`}`)
       continue
@@ -86,55 +111,47 @@ async function neededMembers(
 }
 
 /** The findings about the inventory are the same in every part. */
-function memberFindings({ findings }: JobChange, id: number, isSelected: boolean): readonly Finding[] {
-  return findings.flatMap((finding) => {
-    if (!finding.code.startsWith('inventory.')) return [{ ...finding, member: finding.member ?? String(id) }]
+function memberFindings({ member, change, isSelected }: RepairPart): readonly Finding[] {
+  return change.findings.flatMap((finding) => {
+    if (!finding.code.startsWith('inventory.')) return [{ ...finding, member: finding.member ?? String(member.id) }]
     return isSelected ? [finding] : []
   })
 }
 
 /** The steps of a part before its verification, which has to wait for the quorum. */
-const changingSteps = ({ starting }: PreparedMember): readonly MemberStep[] =>
-  starting!.steps.filter(({ kind }) => kind !== 'verify')
+const changingSteps = ({ member }: RepairPart): readonly MemberStep[] =>
+  member.steps.filter(({ kind }) => kind !== 'verify')
 
-function combinedPlan(
-  selectedPlan: Plan,
-  parts: readonly PreparedMember[],
-  changes: readonly JobChange[],
-  extraVoters: readonly PreparedMember[],
-): Plan {
-  const plans = changes.map(({ plan }) => plan)
-  const verifications = parts.flatMap(({ starting }) => starting!.steps.filter(({ kind }) => kind === 'verify'))
+function combinedPlan(parts: readonly RepairPart[], extraVoters: readonly StartableMember[]): Plan {
+  const selectedPlan = selectedChange(parts).plan
+  const plans = parts.map(({ change }) => change.plan)
+  const verifications = parts.flatMap(({ member }) => member.steps.filter(({ kind }) => kind === 'verify'))
   const steps = shownSteps([...parts.flatMap(changingSteps), ...verifications])
   const loses = withRisks(
     selectedPlan.loses,
     plans.map((plan) => plan.loses.uncounted),
   )
   // A member that is only started has nothing to undo, so the undo comes from the first one that is also stopped.
-  const replacesFiles = (part: PreparedMember): boolean => changingSteps(part).some(({ kind }) => kind === 'stop')
-  const { undo } = plans.find((_, i) => replacesFiles(parts[i]!)) ?? selectedPlan
-  const names = extraVoters.map(({ starting }) => `server ${starting!.id}`).join(' and ')
+  const replacesFiles = (part: RepairPart): boolean => changingSteps(part).some(({ kind }) => kind === 'stop')
+  const { undo } = parts.find(replacesFiles)?.change.plan ?? selectedPlan
+  const names = extraVoters.map(({ starting }) => `server ${starting.id}`).join(' and ')
   const notes = [`a quorum also needs ${names}. The member with the latest data starts first`]
   return withNotes(makePlan({ ...selectedPlan, steps, loses, undo }), [
     ...new Set([...notes, ...plans.flatMap((plan) => plan.notes ?? [])]),
   ])
 }
 
-async function applyInOrder(
-  parts: readonly PreparedMember[],
-  changes: readonly JobChange[],
-  selectedMember: PreparedMember,
-): Promise<Applied> {
+async function applyInOrder(parts: readonly RepairPart[]): Promise<Applied> {
   const { results, applied } = await applyParts(
-    parts.map((part, i) => ({ stepCount: shownSteps(changingSteps(part)).length, apply: changes[i]!.apply })),
+    parts.map((part) => ({ stepCount: shownSteps(changingSteps(part)).length, apply: part.change.apply })),
     'Fix the cause, and run the same command again.',
   )
-  const journal = results[parts.indexOf(selectedMember)]?.journal ?? null
+  const journal = results[parts.findIndex(({ isSelected }) => isSelected)]?.journal ?? null
   if (applied.stopped !== undefined) return { ...applied, journal }
 
   // The last member completed the quorum, and was verified by its own change.
   const earlierChecks: Check[] = []
-  for (const { starting } of parts.slice(0, -1)) earlierChecks.push(...(await starting!.verifyLater()))
+  for (const { member } of parts.slice(0, -1)) earlierChecks.push(...(await member.verifyLater()))
   return {
     ...applied,
     journal,

@@ -1,9 +1,9 @@
 /* The checks of a member that was started on changed files. */
 
 import { LAUNCH_ASPECTS } from '../../change/restart/aspects.ts'
+import { compareWith } from '../../change/restart/baseline.ts'
 import type { RestartEnv } from '../../change/restart/commands.ts'
-import { compareWith } from '../../change/restart/compare-baseline.ts'
-import type { RollView } from '../../change/restart/view.ts'
+import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { nearestRelease } from '../../config/release.ts'
 import { diagnoseCommand } from '../../ensemble/remedies.ts'
 import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'
@@ -23,23 +23,11 @@ export async function verifyMember(
   env: RestartEnv,
 ): Promise<readonly Check[]> {
   const member = view.members.find((candidate) => candidate.id === id)!
-  if (!member.ready) {
-    const silentMembers = view.members.filter(({ answer }) => answer === null).map(({ name }) => name)
-    // The first member of a new ensemble cannot have a quorum.
-    const isFirst = edits.markers.some(({ path }) => path.endsWith('/initialize'))
-    const detail = `${member.name} runs, but has no quorum while ${silentMembers.join(' and ')} cannot be seen to run. For the next step, run: ${diagnoseCommand(env.found.target)}`
-    return [{ check: SERVES, ok: isFirst ? null : false, detail }]
-  }
+  if (!member.ready) return [noQuorumCheck(member, view, edits, env)]
 
   // An only server has no peer to compare with, so it must serve what the simulated start has loaded.
   const isAlone = view.members.filter(({ ready }) => ready).length === 1
-  // A zxid is a signed Java long, and -1 means that nothing was loaded. That counts as 0 here.
-  const zxid = maxOf(0n, BigInt.asIntN(64, after?.lastZxid ?? 0n))
-  // Releases differ in their built-in znodes, so a count is expected only if the simulated release is the one that runs.
-  const isSameRelease =
-    after !== undefined && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line
-  const znodes = isSameRelease ? (after.nodes ?? 0) : 0
-  const data = isAlone ? { zxid: hex64(zxid), znodes, isExact: true } : undefined
+  const data = isAlone ? expectedData(after, member) : undefined
   const comparisons = await compareWith({ ...baseline, ports: baseline.ports ?? {}, data }, member, view, env)
   return [
     { check: SERVES, ok: true, detail: `${member.name} is ${member.state}` },
@@ -48,6 +36,25 @@ export async function verifyMember(
     ...checkOf('clients can log in', comparisons.login),
     ...LAUNCH_ASPECTS.flatMap((aspect) => launchCheck(aspect, comparisons[aspect.name], member.name, env.accept)),
   ]
+}
+
+function noQuorumCheck(member: RollMember, view: RollView, edits: RehearsedJob['edits'], env: RestartEnv): Check {
+  const silentMembers = view.members.filter(({ answer }) => answer === null).map(({ name }) => name)
+  // The first member of a new ensemble cannot have a quorum.
+  const isFirst = edits.markers.some(({ path }) => path.endsWith('/initialize'))
+  const detail = `${member.name} runs, but has no quorum while ${silentMembers.join(' and ')} cannot be seen to run. For the next step, run: ${diagnoseCommand(env.found.target)}`
+  return { check: SERVES, ok: isFirst ? null : false, detail }
+}
+
+/** The data that the member must serve, according to `after`, the simulated start on its new files. */
+function expectedData(after: RehearsedJob['after'], member: RollMember): Baseline['data'] {
+  // A zxid is a signed Java long, and -1 means that nothing was loaded. That counts as 0 here.
+  const zxid = maxOf(0n, BigInt.asIntN(64, after?.lastZxid ?? 0n))
+  // Releases differ in their built-in znodes, so a count is expected only if the simulated release is the one that runs.
+  const isSameRelease =
+    after !== undefined && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line
+  const znodes = isSameRelease ? (after.nodes ?? 0) : 0
+  return { zxid: hex64(zxid), znodes, isExact: true }
 }
 
 export function launchCheck(
