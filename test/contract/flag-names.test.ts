@@ -2,7 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { completionRequest, type Manifest } from '../../src/operations/meta/complete/request.ts'
+import type { Manifest } from '../../src/operations/meta/complete/model.ts'
+import { completionRequest } from '../../src/operations/meta/complete/request.ts'
 import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 import { ROOT } from '../helpers/cli/run.ts'
 

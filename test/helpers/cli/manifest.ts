@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ARGUMENT_NAMES } from '../../../src/operations/meta/complete/request.ts'
+import { ARGUMENT_NAMES } from '../../../src/operations/meta/complete/arguments.ts'
 import type { ValueKinds } from '../../../src/support/value-kinds.ts'
 import { ROOT } from './run.ts'
 

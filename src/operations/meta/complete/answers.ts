@@ -3,7 +3,7 @@ import { helpPages } from '../../../support/help-pages.ts'
 import { packageRoot } from '../../../support/package-root.ts'
 import type { ValueKind } from '../../../support/value-kinds.ts'
 import type { FileKind } from './files.ts'
-import type { Candidate, Request } from './request.ts'
+import type { Candidate, Request } from './model.ts'
 
 type Source = (request: Request, ensemble: string | null) => Promise<readonly Candidate[]>
 

@@ -8,7 +8,8 @@ import { join } from 'node:path'
 import { ZkopsError } from '../../../support/errors.ts'
 import { shellWords } from '../../../support/shell-words.ts'
 import { SOURCES } from './answers.ts'
-import { type Candidate, completionRequest, type Manifest, type Request } from './request.ts'
+import type { Candidate, Manifest, Request } from './model.ts'
+import { completionRequest } from './request.ts'
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { zxidFromName } from '../../../datadir/names.ts'
 import { statOf } from '../../../support/file-status.ts'
 import { homeDirectory } from '../../../support/user.ts'
-import type { Candidate } from './request.ts'
+import type { Candidate } from './model.ts'
 
 export type FileKind = 'log' | 'snapshot' | 'config' | 'inventory' | 'file' | 'directory'
 

@@ -8,7 +8,7 @@ import { readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { type NodeRows, pathAt } from '../../../formats/snapshot/node.ts'
 import { noProgress } from '../../../support/progress.ts'
-import type { Candidate } from './request.ts'
+import type { Candidate } from './model.ts'
 
 const READ_MS = 80
 const MAX_CANDIDATES = 1000
