@@ -1,23 +1,20 @@
-/* What the arguments of `roll config` ask for. They are validated before any server is queried. */
+/*
+ * Validates the arguments of `roll config` before any server is queried. The new settings come from one of four
+ * sources: the command line, one zoo.cfg for all members, a directory with one for each member, or the directory in
+ * which an earlier roll has saved the old files and JVM flags.
+ */
 
 import type { RollMember } from '../../change/restart/view.ts'
-import {
-  DYNAMIC_FILE,
-  isMembershipKey,
-  isMovedByServer,
-  keysOf,
-  listsSameMembers,
-} from '../../config/file-membership.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { configsAt, requireReadable } from '../../config/files/read-member.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { keepLayout } from './config-layout.ts'
 import type { FlagRequest } from './jvm/draft.ts'
-import { heapFlag, isEmpty, MAX_HEAP } from './jvm/flags.ts'
-import { type FlagOptions, requestedFlags } from './jvm/requested-flags.ts'
-import { readSavedStates } from './jvm/saved.ts'
+import { type FlagOptions, heapFlag, isEmpty, MAX_HEAP, requestedFlags } from './jvm/flags.ts'
+import { readSavedStates, type SavedState } from './jvm/saved.ts'
 
 export interface ConfigOptions {
   /** One zoo.cfg for all members, or a directory with one per member. */
@@ -36,63 +33,86 @@ export interface ConfigRequest {
   readonly flags?: (id: number) => FlagRequest | undefined
 }
 
+/** The JVM flags that the command line requests. */
+type ExplicitFlags = Exclude<FlagRequest, { kind: 'saved' }>
+
 /** Throws `usage`, `input.*`. */
 export function configRequest({ path, set, jvm }: ConfigOptions): ConfigRequest {
   const wanted = jvm === undefined ? {} : requestedFlags(jvm)
   const explicitFlags = isEmpty(wanted) ? undefined : ({ kind: 'flags', wanted } as const)
   const hasNoChange = path === undefined && set.length === 0 && explicitFlags === undefined
-  if (hasNoChange || (path !== undefined && set.length > 0)) {
+  const hasTwoSources = path !== undefined && set.length > 0
+  if (hasNoChange || hasTwoSources) {
     throw new ZkopsError('usage', 'specify either a zoo.cfg, a directory of zoo.cfg files, or --set key=value', {
       missing: 'argument',
       hint: 'For the JVM, pass --heap SIZE or --jvm-flag FLAG.',
     })
   }
-  if (path === undefined) {
-    const changes = new Map(set.map(parseSetting))
-    const config: ConfigBuilder = (_, before) =>
-      set.length === 0 ? undefined : rewriteProperties(parseProperties(before), changes)
-    return { config, flags: () => explicitFlags }
-  }
+  if (path === undefined) return { config: settingsBuilder(set), flags: () => explicitFlags }
   return requestFromPath(path, explicitFlags)
 }
 
-/**
- * `path` is one zoo.cfg for all members, a directory with one for each member, or the directory in which an earlier
- * roll has saved the old files and flags. `explicitFlags` has the JVM flags of the command line, if there are any.
- */
-function requestFromPath(
-  path: string,
-  explicitFlags: Exclude<FlagRequest, { kind: 'saved' }> | undefined,
-): ConfigRequest {
+function settingsBuilder(settings: readonly string[]): ConfigBuilder {
+  if (settings.length === 0) return () => undefined
+  const changes = new Map(settings.map(parseSetting))
+  return (_, before) => rewriteProperties(parseProperties(before), changes)
+}
+
+function requestFromPath(path: string, explicitFlags: ExplicitFlags | undefined): ConfigRequest {
   const savedStates = readSavedStates(path)
   if (savedStates !== undefined && explicitFlags !== undefined) {
     throw new ZkopsError('usage', `${path} has the JVM flags of an earlier roll, so no others can be specified`)
   }
 
-  // A roll that has changed only flags has saved no zoo.cfg.
-  const files = configsAt(path).filter(({ file }) => savedStates === undefined || file !== path)
-  const members = files.map(({ file }) => requireReadable(loadMember(file)).member)
-  const isSingleFile = files[0]?.file === path
-  if (isSingleFile) return { config: (_, before) => keepLayout(members[0]!, before), flags: () => explicitFlags }
+  // `configsAt` returns the path itself unless it is a directory that contains configuration files.
+  const filesInDirectory = configsAt(path)
+    .map(({ file }) => file)
+    .filter((file) => file !== path)
+  if (savedStates !== undefined) return undoRequest(filesInDirectory, savedStates)
+  if (filesInDirectory.length > 0) return perMemberRequest(filesInDirectory, explicitFlags)
+  return sharedFileRequest(path, explicitFlags)
+}
 
-  const byId = new Map(members.map((member) => [idOf(member), member]))
+const loadConfig = (file: string): Member => requireReadable(loadMember(file)).member
+
+function sharedFileRequest(file: string, explicitFlags: ExplicitFlags | undefined): ConfigRequest {
+  const newConfig = loadConfig(file)
+  return { config: (_, before) => keepLayout(newConfig, before), flags: () => explicitFlags }
+}
+
+function perMemberRequest(files: readonly string[], explicitFlags?: ExplicitFlags): Required<ConfigRequest> {
+  const configsById = new Map(files.map(loadConfig).map((config) => [idOf(config), config]))
   return {
     config({ id }, before) {
-      const member = byId.get(id)
-      return member === undefined ? undefined : keepLayout(member, before)
+      const newConfig = configsById.get(id)
+      return newConfig === undefined ? undefined : keepLayout(newConfig, before)
     },
+    flags: (id) => withProfileHeap(explicitFlags, configsById.get(id)),
+  }
+}
+
+/** Restores the saved files and flags. `files` is empty if the earlier roll has changed only flags. */
+function undoRequest(files: readonly string[], savedStates: readonly SavedState[]): ConfigRequest {
+  const fromFiles = perMemberRequest(files)
+  return {
+    config: fromFiles.config,
     flags(id) {
-      // Saved flags are restored as they were. Otherwise the command line overrides the heap of a generated profile.
-      const state = savedStates?.find((member) => member.id === id)
-      if (state !== undefined) return { kind: 'saved', state }
-      const heapBytes = profileHeap(byId.get(id))
-      if (heapBytes === null) return explicitFlags
-      return {
-        kind: explicitFlags?.kind ?? 'profile',
-        wanted: { [MAX_HEAP]: heapFlag(heapBytes), ...explicitFlags?.wanted },
-      }
+      const state = savedStates.find((saved) => saved.id === id)
+      return state === undefined ? fromFiles.flags(id) : { kind: 'saved', state }
     },
   }
+}
+
+/** Adds the heap of a generated profile to the flags of the command line, which take precedence. */
+function withProfileHeap(
+  explicitFlags: ExplicitFlags | undefined,
+  config: Member | undefined,
+): FlagRequest | undefined {
+  const heapBytes = profileHeap(config)
+  if (heapBytes === null) return explicitFlags
+  const heap = { [MAX_HEAP]: heapFlag(heapBytes) }
+  if (explicitFlags === undefined) return { kind: 'profile', wanted: heap }
+  return { kind: 'flags', wanted: { ...heap, ...explicitFlags.wanted } }
 }
 
 /** The heap in the java.env that `config generate` has written next to a zoo.cfg. */
@@ -100,27 +120,6 @@ function profileHeap(member: Member | undefined): number | null {
   const isGenerated =
     member !== undefined && Buffer.from(member.properties.bytes).includes('Generated by zkops config generate')
   return isGenerated ? (member.jvm?.heapBytes ?? null) : null
-}
-
-/**
- * Keeps the current dynamicConfigFile, because servers rename that file at every membership change. A static list is
- * kept too if the new file only stores or spells it in another way.
- */
-function keepLayout({ properties: file, ensemble }: Member, before: Uint8Array): Uint8Array {
-  const currentSettings = keysOf(before)
-  if (currentSettings.has(DYNAMIC_FILE)) {
-    return rewriteProperties(file, new Map([[DYNAMIC_FILE, currentSettings.get(DYNAMIC_FILE)!]]))
-  }
-  const newSettings = keysOf(file.bytes)
-  const keys = [...newSettings.keys(), ...currentSettings.keys()].filter(isMovedByServer)
-  const isRespelled =
-    keys.some((key) => isMembershipKey(key) && newSettings.get(key) !== currentSettings.get(key)) &&
-    listsSameMembers(before, ensemble)
-  if (!isRespelled) return file.bytes
-
-  // Restores the current server list, and the related keys that the new file omits. Null removes a key.
-  const keptKeys = keys.filter((key) => isMembershipKey(key) || !newSettings.has(key))
-  return rewriteProperties(file, new Map(keptKeys.map((key) => [key, currentSettings.get(key) ?? null])))
 }
 
 function parseSetting(text: string): readonly [string, string | null] {

@@ -1,0 +1,18 @@
+/* Reads the files that carry JVM flags from a member's host. They are decoded as Latin-1, which keeps every byte. */
+
+import { memberHost } from '../../../ensemble/member-host.ts'
+import type { Route } from '../../../ensemble/supervisor/command.ts'
+import { ZkopsError } from '../../../support/errors.ts'
+
+/** The user of `exec` may not read a file. */
+export class DeniedRead extends ZkopsError {}
+
+/** Null if the file is missing. Throws `stopped.command` and `refused.executor`. */
+export async function readText({ executor }: Route, path: string, signal: AbortSignal): Promise<string | null> {
+  const bytes = await memberHost(executor.exec, executor, signal).read(path)
+  if (bytes === 'missing') return null
+  if (bytes !== 'denied') return bytes.toString('latin1')
+  const hint = 'Run exec as the owner of the file or as root.'
+  const message = `cannot read ${path} of server ${executor.id}: permission denied`
+  throw new DeniedRead('stopped.command', message, { file: path, hint })
+}

@@ -1,0 +1,97 @@
+/*
+ * Queries a host about the service that starts a server, which is a systemd unit or an init script. One script prints
+ * the facts in named sections, which are parsed here.
+ */
+
+import { installationLibrary } from '../../../datadir/installation/script.ts'
+import type { Route } from '../../../ensemble/supervisor/command.ts'
+import { askHost, type HostOutput } from '../../../ensemble/supervisor/host.ts'
+import type { Survey } from '../../../ensemble/survey/model.ts'
+import { call } from '../../../support/shell-words.ts'
+import type { Obstacle } from './launcher.ts'
+import type { Variables } from './service.ts'
+
+/** The uid, the gid, and the groups with commas between them. */
+export type Account = readonly [uid: string, gid: string, groups: string]
+
+export interface EnvironmentFile {
+  readonly path: string
+  /** The unit files on the host that name this file in EnvironmentFile=. */
+  readonly usedBy: readonly string[]
+}
+
+interface ServiceFacts {
+  readonly account: Account
+  readonly cwd: string
+  /** What the service inherits and what it sets, as currently loaded. */
+  readonly variables: Variables
+  /** What its wrapper script or command sets. These take precedence over the files of a unit. */
+  readonly overrides: Variables
+  readonly environmentFiles: readonly EnvironmentFile[]
+}
+
+/** `name` is that of a unit or an init script. Throws the failures of `exec`. */
+export async function queryService(
+  name: string,
+  environmentFiles: readonly string[],
+  survey: Survey,
+  route: Route,
+  signal: AbortSignal,
+): Promise<ServiceFacts | Obstacle> {
+  const output = await askHost(route, serviceScript(name, environmentFiles, survey), { signal })
+  const account = accountOf(output, survey)
+  if (account === undefined) return `the user of ${name} is unknown`
+
+  const variables = { ...parseVariables(output.lines('inherited')), ...parseVariables(output.lines('variables')) }
+  return {
+    account,
+    cwd: output.detail('cwd') || '/',
+    variables,
+    overrides: overridesOf(output, variables),
+    environmentFiles: environmentFiles.map((path, i) => ({ path, usedBy: output.lines(`users.${i}`) })),
+  }
+}
+
+/** The account that the service reports, or else the user that the survey has found. */
+function accountOf(output: HostOutput, { user }: Survey): Account | undefined {
+  const surveyedIds = user === undefined ? [] : [user.uid, ...user.groups].map(String)
+  const [uid, ...gids] = output.detail('account')?.match(/\d+/g) ?? surveyedIds
+  if (uid === undefined) return undefined
+  return [uid, gids[0] ?? uid, gids.join(',')]
+}
+
+function overridesOf(output: HostOutput, loadedVariables: Variables): Variables {
+  const exported = Object.entries(parseVariables(output.lines('exports')))
+  const overrides = Object.fromEntries(exported.filter(([name, value]) => loadedVariables[name] !== value))
+  const configDirectory = output.detail('option')
+  if (configDirectory) overrides.ZOOCFGDIR = configDirectory
+  return overrides
+}
+
+/** Parses lines of the form `NAME=value`. */
+export function parseVariables(lines: readonly string[]): Variables {
+  return Object.fromEntries(lines.map((line) => line.split(/=(.*)/s, 2)))
+}
+
+const UNIT_DIRECTORIES = '/etc/systemd/system /lib/systemd/system /usr/lib/systemd/system'
+
+/**
+ * Prints one section for each fact about a service: its `account` and `cwd`, the configuration directory in its command
+ * (`option`), and three layers of its environment: `inherited` from the login and systemd, its own `variables`, and the
+ * `exports` of a wrapper script. `users.N` has the unit files that name its environment file N.
+ */
+function serviceScript(name: string, environmentFiles: readonly string[], survey: Survey): string[] {
+  return [
+    // These functions need the file name patterns that service.sh turns off.
+    'set +f',
+    installationLibrary(),
+    `find_services ${survey.process === undefined ? 'thorough' : ''}; name=${call(name)}; account=$(account_of "$name")`,
+    'section account "$account"; section cwd "$(fact "$name" cwd)"; section option "$(fact "$name" option)"',
+    'section inherited; login_environment "$account"; ! has_systemd || systemctl show-environment | grep -v "^[^=]*=[$]"',
+    'section variables; facts "$name" variable',
+    'section exports; facts "$name" export',
+    ...environmentFiles.map(
+      (path, i) => `section users.${i}; grep -rlE ${call(`^EnvironmentFile=-?${path}$`)} ${UNIT_DIRECTORIES}`,
+    ),
+  ]
+}
