@@ -8,46 +8,29 @@ import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { inventoryChange, requireInventory, updatedInventory } from '../../change/install/inventory.ts'
 import { type Job, jobChange, type Phase, phase } from '../../change/install/job.ts'
 import type { ServerWork } from '../../change/install/servers.ts'
-import { onEach, siteName, sitesName } from '../../change/install/site.ts'
-import { stageFiles } from '../../change/install/stage.ts'
+import { onEach, sitesName, stageFiles } from '../../change/install/site.ts'
 import { runOnHost } from '../../change/member/host.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { epochTextFiles } from '../../datadir/write/member-texts.ts'
 import { serializedSize } from '../../datadir/write/tree-bytes.ts'
-import { observeFound } from '../../ensemble/observe-target.ts'
-import { type Launch, launchOf } from '../../ensemble/restart/launch.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
-import { idOf, isInQuorum, type ObservedMember, stateOf } from '../../net/observe/model.ts'
-import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
+import { type Change, throwIfRefused } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { call } from '../../support/shell-words.ts'
-import { pathsOfInstaller } from '../config/generate/service.ts'
 import { type Listing, listingOf } from '../config/joiner/listing.ts'
-import { unitOf } from '../config/joiner/unit-names.ts'
-import { hostNotes } from '../install/host-notes.ts'
-import { checkPaths, configNameRefusal, hostsRefusal, platformRefusal } from '../install/host-refusals.ts'
-import { examineHost, factsOf, type InstallOptions, type NewServer, serverWork } from '../install/hosts.ts'
-import { onlyCopyRefusal, siteRefusal } from '../install/member-refusals.ts'
-import { type MemberSite, openSite } from '../install/member-site.ts'
-import { moveNotes, moveRefusal, tryMoves } from '../install/rehearse.ts'
-import { sampleOf } from '../install/served.ts'
+import { unitOf } from '../config/joiner/service.ts'
+import { checkPaths, type InstallOptions, type NewServer, platformRefusal, serverWork } from '../install/hosts.ts'
+import { type MemberSite, onlyCopyRefusal, openSite, siteRefusal } from '../install/members.ts'
+import { tryMoves } from '../install/rehearse.ts'
 import { stopPhase } from '../install/stop.ts'
 import { continuedRecovery, deploymentOf, type RecoveryData } from './deployment.ts'
-import { CLIENT_STEP, fenceStep } from './next-steps.ts'
-import { type PlannedRecovery, planRecover, type RecoverRequest } from './recover.ts'
-
-type Recovery = NonNullable<PlannedRecovery['recovery']>
-
-interface RecoveryHosts {
-  readonly servers: readonly NewServer[]
-  readonly survivors: readonly MemberSite[]
-  /** The survivors whose installation a new member takes over. */
-  readonly inPlace: readonly MemberSite[]
-  /** The survivor whose installation `server` takes over. Undefined on a new host. */
-  survivorOf(server: NewServer): MemberSite | undefined
-}
+import type { Recovery } from './draft.ts'
+import { requireFenced } from './fence.ts'
+import { examineHosts, installationOf, type RecoveryHosts, recoveryHostsRefusal, recoveryNotes } from './hosts.ts'
+import { CLIENT_STEP } from './next-steps.ts'
+import type { RecoverRequest } from './options.ts'
+import { type PlannedRecovery, planRecover } from './recover.ts'
 
 /** Throws `usage` and `input.*`. */
 export async function planInstalledRecovery(
@@ -71,18 +54,44 @@ export async function planInstalledRecovery(
   const { change, recovery } = await planRecover({ ...request, output, stopsSurvivors: true }, target)
   if (recovery === undefined || change.refused !== null) return { change, next: [] }
 
-  const { generated, tree, release, accepted, lost } = recovery
+  return planDeployment(
+    { key, change, recovery, output },
+    { target, listing, survivors, survivorWork },
+    request,
+    install,
+  )
+}
+
+/** The recovery as it would run without --install. Its change writes the members' files to `output` on this machine. */
+interface OfflineRecovery {
+  /** Identifies the request in the journal. */
+  readonly key: string
+  readonly change: Change
+  readonly recovery: Recovery
+  readonly output: string
+}
+
+/** The ensemble that has lost its quorum. */
+interface OldEnsemble {
+  readonly target: Target
+  readonly listing: Listing
+  readonly survivors: readonly MemberSite[]
+  readonly survivorWork: ServerWork
+}
+
+/** Checks the new members' hosts, and plans the phases that bring the offline recovery onto them. */
+async function planDeployment(
+  { key, change, recovery, output }: OfflineRecovery,
+  { target, listing, survivors, survivorWork }: OldEnsemble,
+  request: RecoverRequest,
+  install: InstallOptions,
+): Promise<PlannedRecovery> {
+  const { generated, tree, release, accepted } = recovery
   const update = inventoryUpdate(target, listing, generated)
   const snapshotBytes = serializedSize(tree.content.tree)
   const work = serverWork(updatedInventory(target, update).target, install, snapshotBytes)
-  throwIfRefused(platformRefusal(work.target.servers))
-  const servers = await onEach(generated, ({ installer }) => examineHost(installer, release, { keepsUnit: true }, work))
-  const survivorOf = ({ executor }: NewServer): MemberSite | undefined =>
-    survivors.find((site) =>
-      update.renamed.some(([oldId, newId]) => oldId === site.executor.id && newId === executor.id),
-    )
-  const inPlace = servers.flatMap((server) => survivorOf(server) ?? [])
-  const hosts: RecoveryHosts = { servers, survivors, inPlace, survivorOf }
+  const hosts = await examineHosts(recovery, survivors, update.renamed, work)
+  const { servers } = hosts
 
   const inventory = inventoryChange(target, update)
   const hostRefusal =
@@ -90,12 +99,10 @@ export async function planInstalledRecovery(
   const network = hostRefusal === null ? await checkPaths(servers, work) : { refused: hostRefusal, notes: [] }
 
   const stage = async (): Promise<void> => {
-    // Applying the offline recovery writes the members' files to `output` on this machine.
-    const failedCheck = (await change.apply()).verified.find(({ ok }) => ok === false)
-    if (failedCheck !== undefined) throw new ZkopsError('stopped.verify', `${failedCheck.check}: ${failedCheck.detail}`)
+    await applyVerified(change)
     await stageMembers(servers, recovery, output, work)
     // A lost member may have returned since the plan was made.
-    await requireFenced(target, survivorIds, install)
+    await requireFenced(target, request.members?.ids ?? [], install)
   }
   const data: RecoveryData = {
     key,
@@ -114,15 +121,15 @@ export async function planInstalledRecovery(
       ...stopSurvivorPhases(hosts, survivorWork),
       ...deployment.phases,
     ],
-    notes: [
-      `Your confirmation states that you have done this: ${fenceStep(lost)}`,
-      ...hostNotes(servers.filter((server) => !survivorOf(server))),
-      ...moveNotes(inPlace),
-      ...network.notes,
-    ],
+    notes: [...recoveryNotes(hosts, recovery), ...network.notes],
     findings: change.findings,
   }
   return { change: jobChange(job, network.refused, work), next: network.refused === null ? [CLIENT_STEP] : [] }
+}
+
+async function applyVerified(change: Change): Promise<void> {
+  const failedCheck = (await change.apply()).verified.find(({ ok }) => ok === false)
+  if (failedCheck !== undefined) throw new ZkopsError('stopped.verify', `${failedCheck.check}: ${failedCheck.detail}`)
 }
 
 /** Throws `refused.*` unless the quorum is lost, and the survivors can be stopped without a loss of data. */
@@ -140,12 +147,6 @@ async function openSurvivors(
   return survivors
 }
 
-/** Throws `refused.running-server` if any old member serves, or one that is not a survivor runs. */
-async function requireFenced(target: Target, survivorIds: readonly number[], install: InstallOptions): Promise<void> {
-  const { overview } = await observeFound({ target, findings: [] }, install)
-  throwIfRefused(fenceRefusal(overview.members, survivorIds))
-}
-
 /** Lists only the new members. One that takes over a survivor's installation also takes over its entry. */
 function inventoryUpdate(target: Target, listing: Listing, generated: Recovery['generated']) {
   const renamed = generated.flatMap(({ survivor, installer }) =>
@@ -155,33 +156,6 @@ function inventoryUpdate(target: Target, listing: Listing, generated: Recovery['
     .map(({ id }) => id)
     .filter((id) => !generated.some(({ installer }) => installer.id === id))
   return { servers: listing.entries(generated), removed, renamed }
-}
-
-/** Without a `requestedRelease`, the hosts must have a release that the survivors have. */
-function recoveryHostsRefusal(
-  { servers, survivors, inPlace, survivorOf }: RecoveryHosts,
-  requestedRelease: string | undefined,
-  snapshotBytes: number,
-): Refusal | null {
-  const renumbered = servers.find((server) => {
-    const survivor = survivorOf(server)
-    return survivor !== undefined && survivor.service?.start.text !== server.service?.start.text
-  })
-  if (renumbered !== undefined) {
-    return refusal(
-      'id',
-      `the commands of ${siteName(survivorOf(renumbered)!)} depend on its id. Keep that id in --server`,
-    )
-  }
-
-  const installedReleases = servers.filter(survivorOf).flatMap((server) => factsOf(server)?.releases ?? [])
-  const releases = requestedRelease === undefined ? installedReleases : [requestedRelease]
-  return (
-    hostsRefusal(servers, { releases, snapshotBytes }, (server) => (survivorOf(server) ? 'member' : 'empty')) ??
-    configNameRefusal(servers, survivors[0]?.survey.files.config?.path ?? 'zoo.cfg') ??
-    inPlace.map((site) => moveRefusal(site, snapshotBytes)).find(Boolean) ??
-    null
-  )
 }
 
 /** Sends each host its files, the epoch files, and the snapshot that was written to `output`. */
@@ -214,54 +188,4 @@ function stopSurvivorPhases({ survivors, inPlace }: RecoveryHosts, work: ServerW
     })
   }
   return [{ ...stop, run }]
-}
-
-/** What the journal records to install and verify the members without the survivors. */
-function installationOf(
-  { servers, survivors, survivorOf }: RecoveryHosts,
-  { tree, accepted, members }: Recovery,
-  hasOtherSettings: boolean,
-): Pick<RecoveryData, 'paths' | 'tree' | 'launches'> {
-  return {
-    paths: servers.map((server) => ({
-      ...pathsOfInstaller(server.installer),
-      isInPlace: survivorOf(server) !== undefined,
-    })),
-    tree: { acceptedEpoch: Number(accepted), sample: sampleOf(tree.content), members },
-    launches: Object.fromEntries(
-      servers.map((server) => [
-        server.executor.id,
-        expectedLaunch(survivorOf(server)?.survey, survivors[0]?.survey, hasOtherSettings),
-      ]),
-    ),
-  }
-}
-
-/**
- * A member keeps the user and flags of the survivor on its host. On a new host, where that user may have another uid, it
- * gets those of the `first` survivor. With `hasOtherSettings`, its peers decide the flags. Pure.
- */
-export function expectedLaunch(
-  ownSurvey: Survey | undefined,
-  first: Survey | undefined,
-  hasOtherSettings: boolean,
-): Launch {
-  const { user, flags } = launchOf(ownSurvey ?? first) ?? {}
-  const keepsUid = ownSurvey !== undefined || user === undefined
-  return { user: keepsUid ? user : 'unprivileged', flags: hasOtherSettings ? undefined : flags }
-}
-
-/** zkops cannot fence a member, but it can see one that runs. `survivors` are stopped by the plan. Pure. */
-export function fenceRefusal(members: readonly ObservedMember[], survivors: readonly number[]): Refusal | null {
-  const nameOf = (member: ObservedMember): string => `server ${idOf(member)} (${member.address.host})`
-  const serving = members.find((member) => isInQuorum(member) || ['serving', 'standalone'].includes(stateOf(member)))
-  if (serving !== undefined) {
-    return refusal(
-      'running-server',
-      `${nameOf(serving)} serves clients, so the quorum is not lost. To replace a lost member, see: zkops reconfig replace --help`,
-    )
-  }
-  const running = members.find((member) => member.answer !== null && !survivors.includes(idOf(member)!))
-  if (running === undefined) return null
-  return refusal('running-server', `${nameOf(running)} is running. Pass it in --member as a survivor, or fence it`)
 }

@@ -4,7 +4,7 @@ import { hostPort } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { commandOn, scriptCommand } from '../config/install-command.ts'
 import { entryOf } from '../config/joiner/listing.ts'
-import type { GeneratedMember } from './members.ts'
+import type { GeneratedMember } from './generate.ts'
 import type { OldMembers } from './old-members.ts'
 
 const RESTART_CLIENTS =

@@ -7,7 +7,8 @@ import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { readValue } from '../../znodes/values.ts'
 import { recoverFinding } from './findings.ts'
-import { type GeneratedMember, PLAIN_SETTINGS } from './members.ts'
+import type { GeneratedMember } from './generate.ts'
+import { PLAIN_SETTINGS } from './members.ts'
 import type { Survivors } from './survivors.ts'
 
 export interface OldMembers {

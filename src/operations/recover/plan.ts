@@ -6,7 +6,7 @@ import { ascending } from '../../support/bigint.ts'
 import { type Loss, type PlanBase, reversibleStep } from '../../support/change.ts'
 import { distinctBy } from '../../support/group.ts'
 import type { TreeDraft } from '../snapshot/build/draft.ts'
-import type { GeneratedMember } from './members.ts'
+import type { GeneratedMember } from './generate.ts'
 import type { OldMembers } from './old-members.ts'
 import type { Survivors } from './survivors.ts'
 

@@ -3,25 +3,20 @@
  * have, and the highest epoch that any of them has recorded.
  */
 
-import { dirname, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { runningRefusalAt } from '../../change/files/guard.ts'
-import { loadMember } from '../../config/files/load.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { numberIn } from '../../datadir/startup/epoch/files.ts'
-import { withoutVersion } from '../../ensemble/survey/survey.ts'
-import type { MemberLocation, RemoteCopy } from '../../input/member/open.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
-import { remoteSource } from '../config/joiner/remote-source.ts'
-import { sourceOf } from '../config/joiner/source.ts'
 import { type CompareDataResult, compareMembers } from '../data/compare.ts'
 import { type EpochOptions, type MemberEpochs, readEpochs } from '../data/epoch/inspect.ts'
 import { highestKnownEpoch } from '../data/epoch/suspicious.ts'
 import { recoverFinding } from './findings.ts'
-import type { SurvivingServer } from './members.ts'
+import { namesMember, remoteOf } from './remote-survivor.ts'
 
 export interface SurvivorOptions extends EpochOptions {
   /** One of the directories, or the id of a member, to override the automatic choice. */
@@ -94,34 +89,6 @@ export async function runningSurvivorRefusal(dataPaths: readonly DataLocation[])
     if (refused !== undefined) return { ...refused, why: `${refused.why}; stop all survivors first` }
   }
   return null
-}
-
-export const remoteOf = (location: DataLocation): RemoteCopy | undefined => (location as Partial<MemberLocation>).remote
-
-/** A member is named by its id, or as HOST:PATH as in the output. */
-function namesMember(name: string, location: DataLocation): boolean {
-  const remote = remoteOf(location)
-  if (remote === undefined) return false
-  const { server, root } = remote
-  const pathOnHost = location.directory.slice(root.length)
-  return name === String(server.id) || name === `${server.host}:${pathOnHost}`
-}
-
-/** The settings and directories of a member. A container that writes its zoo.cfg at each start has none to read. */
-export async function survivingServer(
-  location: DataLocation,
-  signal: AbortSignal,
-): Promise<readonly SurvivingServer[]> {
-  const remote = remoteOf(location)
-  const config = remote?.survey.files.config
-  if (remote === undefined || config?.status !== 'read') return []
-  const { root, server } = remote
-  const read = await remoteSource(server, config.path, signal)
-  // A string is the reason why the host could not be read. The local copy of zoo.cfg, under `root`, is used instead.
-  const source = typeof read === 'string' ? sourceOf([loadMember(root + config.path).member]) : read
-  const dataDir = withoutVersion(location.snapshots.slice(root.length))
-  const logDir = withoutVersion(location.logs.slice(root.length))
-  return [{ server, source, confDir: dirname(config.path), dataDir, logDir: logDir === dataDir ? null : logDir }]
 }
 
 function requireMember(members: readonly MemberEpochs[], authoritative: string): MemberEpochs {

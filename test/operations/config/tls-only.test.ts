@@ -11,7 +11,8 @@ import { hostFindings } from '../../../src/config/joiner/host-findings.ts'
 import { releaseOf } from '../../../src/config/release.ts'
 import { EXTRAS, type GenerateOptions, planGenerate } from '../../../src/operations/config/generate/generate.ts'
 import { resolveRequest } from '../../../src/operations/reconfig/requested.ts'
-import { generateMembers, wantedMembers } from '../../../src/operations/recover/members.ts'
+import { generateMembers } from '../../../src/operations/recover/generate.ts'
+import { wantedMembers } from '../../../src/operations/recover/members.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-tls-only-'))
