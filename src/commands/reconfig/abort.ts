@@ -26,7 +26,7 @@ export default class ReconfigAbort extends ZkopsCommand {
       { live, journal: flags.journal },
       async (journal) => {
         if (journal.data.install === undefined) return undefined
-        const { abortJoining } = await import('../../operations/reconfig/install.ts')
+        const { abortJoining } = await import('../../operations/reconfig/abort-install.ts')
         return abortJoining(journal, { live, waitMs: undefined, ...this.context }, liveContext(this.signal))
       },
     )

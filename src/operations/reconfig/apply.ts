@@ -23,10 +23,10 @@ import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Applied, Check, Plan, PlanBase } from '../../support/change.ts'
 import { type ErrorCode, errorKind, isKind, ZkopsError } from '../../support/errors.ts'
+import { addressesAfter } from './addresses-after.ts'
 import { entriesOf } from './current-state.ts'
 import { joinersReady, requirePreflight } from './gates.ts'
 import type { Joining } from './install.ts'
-import { addressesAfter } from './locate.ts'
 import {
   type CommittedConfig,
   type EnsembleObservation,
@@ -38,7 +38,8 @@ import type { ReconfigJournal, ReconfigStep } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
 import { request, versionChangedError } from './request.ts'
 import { type MembershipStep, ofKind, planOf, type StepOf, settledNumbers, stepsOf } from './steps.ts'
-import { type Stop, stopRemoved } from './stop-removed.ts'
+import type { Stop } from './stop-plan.ts'
+import { stopRemoved } from './stop-removed.ts'
 import { verifyReconfig } from './verify.ts'
 
 export interface ReconfigWork<Base extends PlanBase = PlanBase> {

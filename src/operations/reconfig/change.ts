@@ -31,7 +31,7 @@ import { type Request, resolveRequest, unknownAddressError, unlistedId } from '.
 import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
 import { planOf } from './steps.ts'
-import { stopsOf } from './stop-removed.ts'
+import { stopsOf } from './stop-plan.ts'
 import type { DesiredChange } from './wanted.ts'
 
 export interface ReconfigOptions {

@@ -16,7 +16,7 @@ import { pathChecks } from './paths.ts'
 import { planReconfig, type ReconfigPlan } from './plan.ts'
 import { currentStateOf } from './planner-input.ts'
 import type { Acceptable } from './refusals.ts'
-import { withSuccessors } from './stop-removed.ts'
+import { withSuccessors } from './stop-plan.ts'
 import { type DesiredChange, joinerLines, movedEntries, pathsOf } from './wanted.ts'
 
 interface CheckOptions {

@@ -1,30 +1,34 @@
 /* `--install` for membership changes: generates, installs and starts the joiners, and records the result in zkops.yaml. */
 
-import { UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { inventoryChange, inventoryPhases, updatedInventory } from '../../change/install/inventory.ts'
 import { type Phase, phase } from '../../change/install/job.ts'
+import type { ServerWork } from '../../change/install/servers.ts'
 import { onEach, siteName } from '../../change/install/site.ts'
 import { type Ensemble, similarity } from '../../config/ensemble.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { joinerFinding } from '../../config/joiner/findings.ts'
 import { releaseOf } from '../../config/release.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
-import type { LiveContext } from '../../ensemble/session.ts'
-import type { Check, Refusal } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
+import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import { type InstallPaths, pathsOfInstaller } from '../config/generate/service.ts'
 import { hostNotes } from '../install/host-notes.ts'
-import { configNameRefusal, hostsRefusal, platformRefusal } from '../install/host-refusals.ts'
-import { examineHost, factsOf, type InstallOptions, type NewServer, serverWork, siteOf } from '../install/hosts.ts'
-import { installEmpty, installText, retire, startPhase } from '../install/steps.ts'
-import { observeForChange } from './change.ts'
+import {
+  configNameRefusal,
+  examineHost,
+  factsOf,
+  hostsRefusal,
+  type InstallOptions,
+  type NewServer,
+  platformRefusal,
+  serverWork,
+} from '../install/hosts.ts'
+import { installEmpty, installText, startPhase } from '../install/steps.ts'
 import type { MemberObservation } from './current-state.ts'
 import { draftJoiners } from './draft-joiners.ts'
 import { observeJoiners } from './locate.ts'
 import type { EnsembleObservation } from './observe.ts'
-import { type ReconfigJournal, requestNumbers } from './plan.ts'
 import { currentStateOf } from './planner-input.ts'
 import { sessionsFor } from './sessions.ts'
 import type { DesiredChange } from './wanted.ts'
@@ -61,60 +65,97 @@ export async function prepareJoining(
   options: InstallOptions,
   earlier?: InstallRecord,
 ): Promise<Joining> {
-  const { target, overview } = observed
+  const { target } = observed
   const { waitMs, signal, progress } = options
-  const committed = observed.access.committed!
-  const { wanted, lines, joiners, listing, source, base, release } = await draftJoiners(observed, requested, options)
-
-  const inventoryEntries = earlier?.servers ?? listing.missing(joiners.flatMap(({ generated }) => generated))
+  const drafts = await draftJoiners(observed, requested, options)
+  const inventoryEntries =
+    earlier?.servers ?? drafts.listing.missing(drafts.joiners.flatMap(({ generated }) => generated))
   const seen = await withServers(observed, inventoryEntries, signal)
-  const currentState = await currentStateOf(seen, committed, await observeJoiners(lines, seen, signal))
-  // Each draft has the files of exactly one server.
-  const idOfDraft = ({ generated }: (typeof joiners)[number]): number => Number(generated[0]!.own.id)
-  const joinersToInstall = joiners.filter((draft) => !isFollowing(currentState.seen.get(idOfDraft(draft))))
-  const installers = joinersToInstall.flatMap((joiner) => joiner.installers)
-  const pending = joinersToInstall.map(idOfDraft)
+  const pendingJoiners = await joinersToInstall(drafts, seen, signal)
 
-  const work = serverWork(seen.target, options, source.snapshotBytes)
-  const earlyRefusal =
-    joinersToInstall.find(({ refused }) => refused)?.refused ??
-    platformRefusal(seen.target.servers.filter(({ id }) => pending.includes(id)))
-  const servers =
-    earlyRefusal === null
-      ? await onEach(installers, (installer) => examineHost(installer, release, { keepsUnit: true }, work))
-      : []
-  const releases = [...new Set(overview.members.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? []))]
-  // An empty list of releases allows any release.
-  const expected = { releases: options.acceptsMixed ? [] : releases, snapshotBytes: source.snapshotBytes ?? 0 }
+  const work = serverWork(seen.target, options, drafts.source.snapshotBytes)
+  const earlyRefusal = draftRefusal(pendingJoiners, seen.target)
+  const servers = earlyRefusal === null ? await examineHosts(pendingJoiners, drafts, work) : []
 
   return {
     seen,
-    wanted,
-    pending,
+    wanted: drafts.wanted,
+    pending: pendingJoiners.map(idOfDraft),
     refused:
       earlyRefusal ??
-      hostsRefusal(servers, expected, (server) => (isFormerJoiner(server, base.ensemble) ? 'leftover' : 'empty')) ??
-      configNameRefusal(servers, base.file) ??
+      unfitHostRefusal(servers, drafts, observed, options) ??
       inventoryChange(target, { servers: inventoryEntries }).refused,
     findings: [
-      ...joinersToInstall.flatMap(({ findings }) => findings),
-      ...(source.separatesLogs ? servers.flatMap(logDeviceFindings) : []),
+      ...pendingJoiners.flatMap(({ findings }) => findings),
+      ...(drafts.source.separatesLogs ? servers.flatMap(logDeviceFindings) : []),
     ],
     notes: hostNotes(servers),
     record: { servers: inventoryEntries, paths: servers.map(({ installer }) => pathsOfInstaller(installer)), waitMs },
-    before: servers.flatMap((server) => [
-      phase('install', siteName(server), installText(server), () => installEmpty(server, work)),
-      startPhase([server], work, { mayRun: false }),
-    ]),
-    after(removed) {
-      const changes = [
-        ...inventoryEntries.map(({ id }) => `add server ${id}`),
-        ...removed.map((id) => `remove server ${id}`),
-      ]
-      return inventoryPhases(target, { servers: inventoryEntries, removed }, changes.join(', '))
-    },
+    before: servers.flatMap((server) => installPhases(server, work)),
+    after: (removed) => recordPhases(target, inventoryEntries, removed),
     progress,
   }
+}
+
+type JoinerDrafts = Awaited<ReturnType<typeof draftJoiners>>
+
+/** The generated files of exactly one server. */
+type JoinerDraft = JoinerDrafts['joiners'][number]
+
+const idOfDraft = ({ generated }: JoinerDraft): number => Number(generated[0]!.own.id)
+
+async function joinersToInstall(
+  { lines, joiners }: JoinerDrafts,
+  seen: EnsembleObservation,
+  signal: AbortSignal,
+): Promise<readonly JoinerDraft[]> {
+  const currentState = await currentStateOf(seen, seen.access.committed!, await observeJoiners(lines, seen, signal))
+  return joiners.filter((draft) => !isFollowing(currentState.seen.get(idOfDraft(draft))))
+}
+
+/** The refusals that need no access to the joiners' hosts. */
+function draftRefusal(joiners: readonly JoinerDraft[], { servers }: Target): Refusal | null {
+  const ids = joiners.map(idOfDraft)
+  return (
+    joiners.find(({ refused }) => refused)?.refused ?? platformRefusal(servers.filter(({ id }) => ids.includes(id)))
+  )
+}
+
+function examineHosts(
+  joiners: readonly JoinerDraft[],
+  { release }: JoinerDrafts,
+  work: ServerWork,
+): Promise<readonly NewServer[]> {
+  const installers = joiners.flatMap((joiner) => joiner.installers)
+  return onEach(installers, (installer) => examineHost(installer, release, { keepsUnit: true }, work))
+}
+
+function unfitHostRefusal(
+  servers: readonly NewServer[],
+  { source, base }: JoinerDrafts,
+  { overview }: EnsembleObservation,
+  { acceptsMixed }: InstallOptions,
+): Refusal | null {
+  const releases = [...new Set(overview.members.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? []))]
+  // An empty list of releases allows any release.
+  const expected = { releases: acceptsMixed ? [] : releases, snapshotBytes: source.snapshotBytes ?? 0 }
+  return (
+    hostsRefusal(servers, expected, (server) => (isFormerJoiner(server, base.ensemble) ? 'leftover' : 'empty')) ??
+    configNameRefusal(servers, base.file)
+  )
+}
+
+function installPhases(server: NewServer, work: ServerWork): readonly Phase[] {
+  return [
+    phase('install', siteName(server), installText(server), () => installEmpty(server, work)),
+    startPhase([server], work, { mayRun: false }),
+  ]
+}
+
+/** Records the new membership in zkops.yaml. */
+function recordPhases(target: Target, added: readonly InventoryServer[], removed: readonly number[]): readonly Phase[] {
+  const changes = [...added.map(({ id }) => `add server ${id}`), ...removed.map((id) => `remove server ${id}`)]
+  return inventoryPhases(target, { servers: added, removed }, changes.join(', '))
 }
 
 const isFollowing = (seen: MemberObservation | undefined): boolean =>
@@ -151,48 +192,4 @@ async function withServers(
     target,
     sessions: (await sessionsFor({ ...target, auth }, password, signal)).restrictedTo(seen.overview.members),
   }
-}
-
-/**
- * Retires the joiners of an aborted change that have not become members, and lists the others in zkops.yaml. A host that
- * fails gives a failed check, so that a lost host cannot block later changes.
- */
-export async function abortJoining(
-  journal: ReconfigJournal,
-  options: InstallOptions,
-  context: LiveContext,
-): Promise<readonly Check[]> {
-  const { servers, paths, waitMs } = journal.data.install!
-  // After a request, only the committed membership shows whether a server may be stopped.
-  const hasRequested = journal.entries.some(
-    (entry) => entry.event === 'begin' && requestNumbers(journal).includes(entry.step),
-  )
-  const seen = await observeForChange(options.live, context).catch((error) =>
-    hasRequested ? Promise.reject(error) : nullOnFailure(error),
-  )
-  // If the membership is unknown, a joiner counts as a member once a request may have added it, and is left running.
-  const isMember = ({ id }: { readonly id: number }): boolean =>
-    seen?.access.committed?.membership.servers.has(id) ?? hasRequested
-  const { target } = await findTarget(options.live)
-  const work = serverWork(updatedInventory(target, { servers }).target, { ...options, waitMs })
-  await inventoryChange(target, { servers: servers.filter(isMember) }).apply()
-  return onEach(
-    paths.filter((joiner) => !isMember(joiner)),
-    async (joiner) => {
-      const site = await siteOf(joiner, work)
-      const check = `${siteName(site)} is stopped`
-      try {
-        await retire(site, site.unit, work)
-        return { check, ok: true, detail: `it is disabled, and any data is in ${UNDO_DIRECTORY}` }
-      } catch (error) {
-        // This rethrows an error that is not a failure of the host.
-        nullOnFailure(error)
-        return {
-          check,
-          ok: false,
-          detail: `${(error as Error).message}. When its host is back, run: ${site.service?.stop.text}`,
-        }
-      }
-    },
-  )
 }

@@ -3,22 +3,17 @@
 import type { ServerLine } from '../../config/ensemble.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberAddressesOf } from '../../ensemble/observe-target.ts'
-import type { Session } from '../../net/client/session.ts'
-import { serverOf } from '../../net/observe/from-client.ts'
 import { observeMember } from '../../net/observe/member.ts'
-import { entryClientAddress, membershipOf } from '../../net/observe/membership.ts'
+import { entryClientAddress } from '../../net/observe/membership.ts'
 import {
   addressKey,
   GUESSED_ADMIN_PORT,
   idOf,
   type MemberAddress,
   type ObservedMember,
-  servesInEnsemble,
 } from '../../net/observe/model.ts'
-import { ignoreCodes } from '../../support/errors.ts'
-import type { CommittedConfig, EnsembleObservation, JoinerObservation } from './observe.ts'
-import { inconclusive, type Sessions } from './sessions.ts'
-import { isMoved } from './wanted.ts'
+import { identifyMember } from './identify.ts'
+import type { EnsembleObservation, JoinerObservation } from './observe.ts'
 
 type ObservationContext = Pick<EnsembleObservation, 'target' | 'sessions' | 'overview'>
 
@@ -98,68 +93,4 @@ export function addressFromEntry(
 function withReportedSecurePort(member: ObservedMember): ObservedMember {
   const port = Number(member.answer?.settings.get('secureClientPort') ?? -1)
   return port > 0 ? { ...member, address: { ...member.address, securePort: port } } : member
-}
-
-/** The addresses of all members after a change. An entry has no AdminServer, so known addresses are preferred. */
-export function addressesAfter(
-  { membership }: CommittedConfig,
-  { target, overview, access }: Pick<EnsembleObservation, 'target' | 'overview' | 'access'>,
-  joined: readonly JoinerObservation[] = [],
-): readonly MemberAddress[] {
-  // Later sources override earlier ones: an observed address is preferred to that in the inventory.
-  const knownAddresses = new Map([
-    ...memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint] as const),
-    ...overview.members.map((member) => [idOf(member), member.address] as const),
-    ...joined.map(({ id, member }) => [id, member.address] as const),
-  ])
-  return [...membership.lines].map(([id, line]) => {
-    const endpoint = addressFromEntry(id, line, target)
-    const oldAddress = knownAddresses.get(id)
-    if (oldAddress === undefined) return endpoint
-    if (!isMoved(access.committed?.membership.lines.get(id), line)) return oldAddress
-    // The entry's port is plaintext, so it does not apply to a member that is reached only through TLS.
-    const entryHasPort = line.client !== null && (target.tls === null || oldAddress.clientPort !== null)
-    const isRunning = overview.members.some((member) => idOf(member) === id && member.answer !== null)
-    return movedAddress(oldAddress, endpoint, { entryHasPort, isRunning })
-  })
-}
-
-/** The address of a member whose entry has changed. `endpoint` is the address that the new entry implies. */
-function movedAddress(
-  oldAddress: MemberAddress,
-  endpoint: MemberAddress,
-  { entryHasPort, isRunning }: { readonly entryHasPort: boolean; readonly isRunning: boolean },
-): MemberAddress {
-  const admin = oldAddress.admin === null ? null : { host: endpoint.host, port: oldAddress.admin.port }
-  if (entryHasPort) {
-    return oldAddress.host === endpoint.host && oldAddress.clientPort === endpoint.clientPort
-      ? oldAddress
-      : { ...endpoint, admin }
-  }
-  // The client ports come from zoo.cfg, so a running server stays where it answered.
-  if (isRunning || oldAddress.host === endpoint.host) return oldAddress
-  return { ...endpoint, clientPort: oldAddress.clientPort, securePort: oldAddress.securePort, admin }
-}
-
-/**
- * Determines a server's id and configuration when its four-letter commands do not report them; by default only srvr is
- * allowed. A session id contains the server id, and each server reads /zookeeper/config from its own memory.
- * Returns the member unchanged if it already reports both, or accepts no session.
- */
-export async function identifyMember(member: ObservedMember, sessions: Pick<Sessions, 'at'>): Promise<ObservedMember> {
-  const { answer } = member
-  if (answer === null || !servesInEnsemble(answer.state)) return member
-  // The voting view omits observers, groups and weights, so it cannot be compared with the configuration.
-  const fullMembership = answer.membership?.from === 'voting-view' ? null : answer.membership
-  if (answer.id !== null && fullMembership !== null) return member
-  const identity = await sessions.at(member, readIdentity).catch(inconclusive)
-  if (identity === null) return member
-  const membership = fullMembership ?? identity.membership ?? answer.membership
-  return { ...member, answer: { ...answer, id: answer.id ?? identity.id, membership } }
-}
-
-async function readIdentity(session: Session) {
-  const id = serverOf(session)
-  const config = await session.config().catch(ignoreCodes('server.no-node', 'server.no-auth', 'server.answer'))
-  return { id, membership: membershipOf(config?.text.split('\n') ?? [], 'config-znode') }
 }

@@ -30,7 +30,8 @@ import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObserv
 import type { InstallRecord } from './install.ts'
 import { refusedPath } from './path-refusals.ts'
 import { type Acceptable, type Accepted, refusedRequest } from './refusals.ts'
-import { argumentsOf, type DesiredChange, type Path, pathsOf, type UndoRequest, undoRequestOf } from './wanted.ts'
+import { argumentsOf, type UndoRequest, undoRequestOf } from './undo-request.ts'
+import { type DesiredChange, type Path, pathsOf } from './wanted.ts'
 
 export type { Acceptable } from './refusals.ts'
 

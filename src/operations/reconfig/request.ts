@@ -12,10 +12,11 @@ import { CUT_OFF, CUT_OFF_HINT, isCutOff, noQuorumHint } from '../../ensemble/ou
 import type { ObservedEnsemble } from '../../net/observe/ensemble.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
-import { type CodeName, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
+import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import { entriesOf, sameMembership } from './current-state.ts'
 import { type CommittedConfig, readCommittedConfig } from './observe.ts'
 import type { ReconfigStep } from './plan.ts'
+import { explainRejection } from './rejections.ts'
 import type { Sessions } from './sessions.ts'
 
 /** The timeout for a response, which needs a quorum of both the old and the new members. */
@@ -139,51 +140,4 @@ function undecidedError(version: bigint, flags: string): ZkopsError {
   return new ZkopsError('stopped.undecided', what, {
     hint: `Check that both the old and the new members have a quorum (zkops ensemble status${flags}), then run "zkops reconfig resume${flags}".`,
   })
-}
-
-/** The meaning of each PrepRequestProcessor error, in the order of the leader's checks. */
-const REJECTIONS: Readonly<Record<string, readonly [code: CodeName<'refused'>, message: string, hint: string]>> = {
-  'server.reconfig-disabled': [
-    'reconfig-disabled',
-    'the leader rejects membership changes: it runs without reconfigEnabled=true',
-    'To set reconfigEnabled=true on every member, run "zkops reconfig enable{flags}".',
-  ],
-  'server.unimplemented': [
-    'standalone',
-    'a standalone server does not accept membership changes',
-    'To give it a server.N entry and standaloneEnabled=false, run "zkops reconfig enable{flags}".',
-  ],
-  'server.bad-arguments': [
-    'bad-arguments',
-    'the leader rejected the server entries. Possible causes: a duplicate or missing address, several addresses without multiAddress, groups, or fewer than two voters with standaloneEnabled',
-    'Check the entries. Several addresses require -Dzookeeper.multiAddress.enabled=true on every member. Fewer than two voters require standaloneEnabled=false.',
-  ],
-  'server.marshalling-error': [
-    'bad-arguments',
-    'the leader could not parse the request',
-    'Check the ids and entries: ids must be numbers, and at least one member must be a voter.',
-  ],
-  'server.new-config-no-quorum': [
-    'no-quorum',
-    'too few voters of the new membership are connected and in sync',
-    'Start or repair the joiners first. To promote an observer, remove it and add it as a participant.',
-  ],
-  'server.no-auth': [
-    'not-authorised',
-    'no write access to /zookeeper/config',
-    'Log in as a superuser: pass --auth-user super and its password, --jaas for SASL, or a client certificate. The server that zkops connects to checks the login.',
-  ],
-  'server.session-closed-require-sasl': [
-    'not-authorised',
-    'the servers require a SASL login',
-    'Pass --jaas with a JAAS file that has a Client section.',
-  ],
-}
-
-function explainRejection(error: unknown, flags: string): unknown {
-  if (!(error instanceof ZkopsError)) return error
-  const rejection = REJECTIONS[error.code]
-  if (rejection === undefined) return error
-  const [code, what, hint] = rejection
-  return new ZkopsError(`refused.${code}`, what, { hint: hint.replace('{flags}', () => flags), cause: error })
 }

@@ -30,7 +30,7 @@ import { entriesOf, sameMembership } from './current-state.ts'
 import { observeJoiners } from './locate.ts'
 import type { EnsembleObservation } from './observe.ts'
 import type { ReconfigJournal } from './plan.ts'
-import { stopsOf, withSuccessors } from './stop-removed.ts'
+import { stopsOf, withSuccessors } from './stop-plan.ts'
 
 export interface ResumeOptions extends JournalOptions, Pick<ReconfigOptions, 'accept' | 'strict'> {
   readonly progress?: Progress

@@ -12,16 +12,14 @@ import { peerAddress } from '../../config/ensemble.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { type LiveOptions, observeFound } from '../../ensemble/observe-target.ts'
-import { CUT_OFF, isCutOff, isUnreached, noQuorumHint } from '../../ensemble/outage.ts'
-import { isFormerMember, memberKey, memberName, type Overview } from '../../ensemble/overview.ts'
 import type { Membership } from '../../net/observe/membership.ts'
-import { idOf, isSynced, type MemberState, type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
+import { idOf, isSynced, type MemberState, type ObservedMember } from '../../net/observe/model.ts'
 import { listGroups } from '../../net/observe/server-lists.ts'
-import { hex64, maxOf } from '../../support/bigint.ts'
+import { maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
-import { reconfigFinding } from './findings.ts'
-import { configOf, differencesOf, type MemberConfig, newestOf, type Proposal, proposalsOf } from './member-configs.ts'
+import { configOf, differencesOf, type MemberConfig, newestOf, proposalsOf } from './member-configs.ts'
+import { configFindings, pendingFinding, shownState, unqueriedFindings } from './show-findings.ts'
 
 export interface ServerRow {
   readonly id: Int
@@ -83,8 +81,6 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
     version: membership?.version ?? null,
     agrees: membership !== null && version !== null && differencesOf(membership, newest!) === null,
   }))
-  const queriedIds = overview.members.map(idOf)
-  const unqueriedIds = [...(newest?.servers.keys() ?? [])].filter((id) => !queriedIds.includes(Number(id)))
   // A proposal that is no newer than the committed version is obsolete.
   const proposals = proposalsOf(target).filter(({ version: proposed }) => proposed > (version ?? 0n))
   return {
@@ -97,10 +93,8 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
     byMember,
     pending: proposals.length === 0 ? null : proposals.map((proposal) => proposal.version).reduce(maxOf),
     findings: [
-      ...(version === null
-        ? [noDynamicConfigFinding(overview)]
-        : configs.flatMap((config) => memberFindings(config, newest!))),
-      ...unqueriedIds.map((id) => notSeenFinding(String(id), 'no queried server has that id')),
+      ...configFindings(overview, configs, newest),
+      ...unqueriedFindings(overview, newest),
       ...proposals.map((proposal) => pendingFinding(proposal, version)),
       ...findings,
     ],
@@ -118,8 +112,6 @@ function referenceConfig(configs: readonly MemberConfig[]): Membership | null {
   )
   return listGroups(peers)[0]?.list ?? newest
 }
-
-const shownState = (member: ObservedMember): MemberState => (isUnreached(member) ? 'unknown' : stateOf(member))
 
 function serversOf(membership: Membership, members: readonly ObservedMember[]): readonly ServerRow[] {
   const groups = new Map(
@@ -147,65 +139,4 @@ function serversOf(membership: Membership, members: readonly ObservedMember[]): 
       }
     })
     .sort((a, b) => a.id - b.id)
-}
-
-function notSeenFinding(member: string, why: string, remedy?: string): Finding {
-  const message = `cannot read the configuration of server ${member}: ${why}`
-  return reconfigFinding('reconfig.not-seen', 'warning', message, { member, evidence: { why }, remedy })
-}
-
-function unreadableFinding(member: ObservedMember): Finding {
-  const mayBeRunning = isUnreached(member)
-  const noResponseText = mayBeRunning ? 'the server is not reachable from here' : 'the server is down'
-  const defaultRemedy = mayBeRunning ? `Check ${memberName(member)} from another host: it may be running.` : undefined
-  const platform = platformOf(member)
-  const why = member.answer === null ? (platform?.reason ?? noResponseText) : 'neither conf nor a session returned it'
-  const remedy = platform?.remedy ?? defaultRemedy
-  return notSeenFinding(memberKey(member), why, remedy || undefined)
-}
-
-function memberFindings({ id, member, membership }: MemberConfig, newest: Membership): readonly Finding[] {
-  const key = memberKey(member)
-  if (isFormerMember(member, newest)) {
-    return [
-      reconfigFinding('reconfig.not-a-member', 'info', `server ${id} is listed, but is not a member`, {
-        member: key,
-      }),
-    ]
-  }
-  if (membership === null) return [unreadableFinding(member)]
-  const entries = differencesOf(membership, newest)
-  if (entries === null) return []
-  // Different entries under one version occur only in static lists, which all have version 0.
-  const isStatic = membership.version === newest.version
-  const versions = `version ${versionText(membership)}, but the newest is ${versionText(newest)}`
-  const what = entries.length === 0 ? '' : `: ${entries.join('; ')}`
-  const message = `server ${id} has ${isStatic ? 'a different server list than the other members' : versions}${what}`
-  const remedy = isStatic
-    ? `Correct the server.N entries in the configuration of server ${id}, then run zkops roll restart.`
-    : undefined
-  const evidence = { differences: entries }
-  return [reconfigFinding('reconfig.members-differ', 'error', message, { member: key, evidence, remedy })]
-}
-
-const versionText = ({ version }: Membership): string => (version === null ? 'unknown' : hex64(version))
-
-/** The absence of a dynamic configuration can be confirmed only by a member that is serving. */
-function noDynamicConfigFinding(overview: Overview): Finding {
-  const { members } = overview
-  const states = members.map((member) => `${memberKey(member)}: ${shownState(member)}`)
-  const finding = (message: string, remedy?: string): Finding =>
-    reconfigFinding('reconfig.not-kept', 'error', message, { evidence: { states }, remedy })
-  if (isCutOff(overview)) return finding(CUT_OFF, noQuorumHint(overview))
-  if (members.every(({ answer }) => answer === null)) return finding('no member answers', noQuorumHint(overview))
-  if (members.some(({ answer }) => answer !== null && answer.state !== 'looking')) {
-    return finding('no member has a dynamic configuration')
-  }
-  return finding('cannot read the configuration: no member is serving', noQuorumHint(overview))
-}
-
-function pendingFinding({ member, file, version }: Proposal, committed: bigint | null): Finding {
-  const committedText = committed === null ? 'none' : hex64(committed)
-  const message = `${file} contains proposed version ${hex64(version)}; the newest committed version is ${committedText}`
-  return reconfigFinding('reconfig.pending', 'warning', message, { member: member?.toString(), file })
 }

@@ -6,7 +6,7 @@ import { type Phase, planStepOf } from '../../change/install/job.ts'
 import { makePlan, type Plan, type PlanBase, type PlanStep, withNotes } from '../../support/change.ts'
 import type { ReconfigWork } from './apply.ts'
 import { type ReconfigStep, requestNumbers, requestStep } from './plan.ts'
-import { type Stop, stopStep } from './stop-removed.ts'
+import { type Stop, stopStep } from './stop-plan.ts'
 
 type Shown = Omit<PlanStep, 'n'>
 

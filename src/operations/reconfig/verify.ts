@@ -3,33 +3,22 @@
  * A check whose subject is not visible from this machine has `ok: null`, which means not checked.
  */
 
-import { randomBytes } from 'node:crypto'
-import { LOCK_PARENT } from '../../change/ensemble/lock-znode.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { CUT_OFF, CUT_OFF_HINT, isCutOff } from '../../ensemble/outage.ts'
 import { type Overview, overviewOf } from '../../ensemble/overview.ts'
-import { epochOf } from '../../formats/zxid.ts'
 import { type ObservedEnsemble, observeEnsemble } from '../../net/observe/ensemble.ts'
-import {
-  idOf,
-  isReplaced,
-  isSynced,
-  type MemberAddress,
-  type ObservedMember,
-  stateOf,
-} from '../../net/observe/model.ts'
-import { votersOf } from '../../quorum/quorum.ts'
-import { hex64, maxOf, minOf } from '../../support/bigint.ts'
+import { idOf, isReplaced, type MemberAddress, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
-import { LIMITS, nextStepText, reasonText, STOP_REMOVED_LABEL, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
-import { SETUP_GAPS } from '../../support/setup-gaps.ts'
-import { canaryParent, createCanary } from '../health/canary/parent.ts'
-import { storedCheck } from './host-checks.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { nextStepText, STOP_REMOVED_LABEL, VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
 import { configOf } from './member-configs.ts'
-import type { CommittedConfig, EnsembleObservation } from './observe.ts'
+import type { CommittedConfig } from './observe.ts'
 import type { Sessions } from './sessions.ts'
+import { storedCheck } from './stored-check.ts'
+import { epochCheck, quorumChecks, type Settled, sameConfigCheck, serverNames, votesCheck } from './verify-state.ts'
+import { quorumWrite } from './verify-write.ts'
 
 export interface VerifyContext {
   readonly target: Target
@@ -51,12 +40,10 @@ export interface VerifyContext {
 const SETTLE_MS = 30_000
 const STORE_MS = 5000
 
-type Settled = Pick<EnsembleObservation, 'overview' | 'configs'>
-
 export async function verifyReconfig(committed: CommittedConfig, context: VerifyContext): Promise<readonly Check[]> {
   const settled = await settle(committed, context)
   requireContact(settled.overview, committed.version, context)
-  const write = await quorumWrite(settled, context)
+  const write = await quorumWrite(settled.overview, context.sessions)
   // The write may have failed only because this machine has lost contact with the ensemble.
   if (write.ok === false) {
     const { addresses, sessions, signal } = context
@@ -66,9 +53,9 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
   // A server reports the new version shortly before it has rewritten its files.
   const checkStored = () => storedCheck(settled.overview.members, committed, context.target, context.signal)
   const requiredChecks = [
-    sameConfigCheck(settled, committed, context),
+    sameConfigCheck(settled, committed, context.down),
     write,
-    ...quorumChecks(settled, committed, context),
+    ...quorumChecks(settled, committed, context.down),
   ]
   const furtherChecks = [
     votesCheck(settled, committed),
@@ -113,8 +100,8 @@ async function settle(committed: CommittedConfig, context: VerifyContext): Promi
   }
   return pollUntil(clock.now() + SETTLE_MS, signal, poll, (settled) => {
     const checks = [
-      sameConfigCheck(settled, committed, context),
-      ...quorumChecks(settled, committed, context),
+      sameConfigCheck(settled, committed, context.down),
+      ...quorumChecks(settled, committed, context.down),
       votesCheck(settled, committed),
     ]
     // A member whose role has changed reports no configuration until it has rejoined.
@@ -123,128 +110,6 @@ async function settle(committed: CommittedConfig, context: VerifyContext): Promi
     )
     return !rejoining && checks.every(({ ok }) => ok !== false)
   })
-}
-
-const names = (ids: readonly number[]): string => ids.map((id) => `server ${id}`).join(', ')
-
-function sameConfigCheck({ configs }: Settled, committed: CommittedConfig, { down }: VerifyContext): Check {
-  const check = 'POST1 the same configuration on each member'
-  const version = hex64(committed.version)
-  const missingIds = [...committed.membership.servers.keys()].filter(
-    (id) => !configs.some((config) => config.id === id),
-  )
-  const outdatedConfigs = configs.filter(
-    ({ membership }) => membership?.version != null && membership.version < committed.version,
-  )
-  if (outdatedConfigs.length > 0) {
-    return {
-      check,
-      ok: false,
-      detail: `version ${version} is missing on ${names(outdatedConfigs.map(({ id }) => id))}`,
-    }
-  }
-  const unknownVersionIds = [
-    ...missingIds,
-    ...configs.filter(({ membership }) => membership?.version == null).map(({ id }) => id),
-  ]
-  // An unknown version is a failure only if the member does not answer and was not already down.
-  const silentIds = unknownVersionIds.filter(
-    (id) => !down.has(id) && !configs.some((config) => config.id === id && config.member.answer),
-  )
-  if (silentIds.length > 0) {
-    return { check, ok: false, detail: `${names(silentIds)} ${silentIds.length === 1 ? 'does' : 'do'} not answer` }
-  }
-  const count = configs.filter(({ membership }) => membership?.version != null).length
-  const detail = `version ${version} on ${count} of ${committed.membership.servers.size} members`
-  return unknownVersionIds.length === 0
-    ? { check, ok: true, detail }
-    : { check, ok: null, detail: `${detail}; not checked: ${names(unknownVersionIds)}` }
-}
-
-/** Writes on one member and reads on another, because a sync does not prove that the new configuration is active. */
-async function quorumWrite({ overview }: Settled, { sessions }: VerifyContext): Promise<Check> {
-  const check = 'POST2 a write, and a read at another member'
-  const path = `${LOCK_PARENT}/probe-${randomBytes(6).toString('hex')}`
-  const data = randomBytes(8)
-  const leader = overview.leader ?? overview.members.find(({ answer }) => answer !== null)
-  const reader = overview.members.findLast((member) => member !== leader && member.answer !== null) ?? leader
-  if (leader === undefined || reader === undefined) return { check, ok: false, detail: 'no member answers' }
-  try {
-    return await sessions.at(leader, async (session) => {
-      // Without the lock, the parent znode may not exist.
-      await createCanary(session, canaryParent(overview.members, LOCK_PARENT), path, data)
-      const read = await sessions.at(reader, async (other) => {
-        await other.sync('/')
-        return other.get(path)
-      })
-      const ok = read?.equals(data) === true
-      await session.delete(path)
-      const where = `written on server ${idOf(leader)}, read on server ${idOf(reader)}`
-      return { check, ok, detail: ok ? where : `${where}, but the value was not found` }
-    })
-  } catch (error) {
-    if (!(error instanceof ZkopsError)) throw error
-    const cannotCheck = isCode(error, 'server.no-port', 'server.no-auth')
-    return { check, ok: cannotCheck ? null : false, detail: error.message }
-  }
-}
-
-function leaderCheck(overview: Overview): Check {
-  const check = 'POST3 one leader'
-  const leaders = overview.members.filter((member) => stateOf(member) === 'leading')
-  const detail = leaders.map((member) => `server ${idOf(member)}`).join(', ') || 'no leader was found'
-  if (leaders.length === 1) return { check, ok: true, detail }
-  const hasUnknownRoles = overview.members.some((member) => stateOf(member) === 'serving')
-  return { check, ok: hasUnknownRoles ? null : false, detail }
-}
-
-function quorumChecks({ overview }: Settled, committed: CommittedConfig, { down }: VerifyContext): readonly Check[] {
-  const voters = votersOf(committed.membership)
-  const synced = voters.filter((id) => {
-    const member = overview.members.find((seen) => idOf(seen) === id)
-    return member !== undefined && (isSynced(member) || stateOf(member) === 'serving')
-  })
-  const behind = voters.filter((id) => !synced.includes(id) && !down.has(id))
-  const metrics = overview.leader?.answer?.metrics
-  const reportedSize = metrics?.get('quorum_size')
-  const isSizeMismatch = behind.length === 0 && reportedSize !== undefined && reportedSize !== voters.length
-  const sizeNote = reportedSize === undefined ? '' : `, the leader reports ${reportedSize} voters`
-  const detail = `${synced.length} of ${voters.length} voters${sizeNote}`
-  return [leaderCheck(overview), { check: 'POST3 voters in sync', ok: behind.length === 0 && !isSizeMismatch, detail }]
-}
-
-/** Only the AdminServer reports this. A member whose host is spelled in two ways reports that it is not a voter. */
-function votesCheck({ overview }: Settled, { membership }: CommittedConfig): Check {
-  const check = 'POST4 votes as planned'
-  const reporting = overview.members.filter(({ answer }) => answer?.voting != null)
-  const wrongMembers = reporting.filter(
-    (member) => member.answer!.voting !== (membership.servers.get(idOf(member)!) === 'participant'),
-  )
-  if (wrongMembers.length > 0) {
-    return {
-      check,
-      ok: false,
-      detail: `unexpected voting status on ${names(wrongMembers.map((member) => idOf(member)!))}`,
-    }
-  }
-  if (reporting.length === 0) return { check, ok: null, detail: SETUP_GAPS.noVotes }
-  const unreportedIds = [...membership.servers.keys()].filter((id) => !reporting.some((member) => idOf(member) === id))
-  const rest =
-    unreportedIds.length === 0
-      ? ''
-      : `; ${LIMITS.notChecked}: ${names(unreportedIds)} ${reasonText(SETUP_GAPS.noAdmin)}`
-  return { check, ok: true, detail: `confirmed by ${reporting.length} of ${membership.servers.size} members${rest}` }
-}
-
-function epochCheck({ overview }: Settled): Check {
-  const check = 'POST5 one epoch'
-  const zxids = overview.members.flatMap(({ answer }) => answer?.zxid ?? [])
-  if (zxids.length === 0) return { check, ok: null, detail: 'no member reports its zxid' }
-  const low = zxids.reduce(minOf)
-  const high = zxids.reduce(maxOf)
-  // A follower reports the old epoch until the first transaction of the new one, which the POST2 write provided.
-  const ok = epochOf(low) === epochOf(high)
-  return { check, ok: ok ? true : null, detail: `zxids from ${hex64(low)} to ${hex64(high)}` }
 }
 
 /** Reminds the operator of the removed servers that stay in the inventory, for the undo and a later stop. */
@@ -258,7 +123,7 @@ function inventoryReminder({
   const retainedMembers = updatesInventory ? removed.filter(keepsRunning) : removed
   const ids = retainedMembers.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
   if (source.kind !== 'inventory' || ids.length === 0) return ''
-  return nextStepText(`once retired, delete ${names(ids)} from ${source.file}`)
+  return nextStepText(`once retired, delete ${serverNames(ids)} from ${source.file}`)
 }
 
 export const safeToStop = (id: number): string => `safe to stop server ${id}`

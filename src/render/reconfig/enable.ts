@@ -1,4 +1,4 @@
-import type { ManualStep } from '../../operations/reconfig/enable/prepare.ts'
+import type { ManualStep } from '../../operations/reconfig/enable/manual-steps.ts'
 import { printable } from '../common/style.ts'
 
 /** Numbered instructions, with each zoo.cfg setting on a line of its own for copying. */

@@ -6,21 +6,16 @@ import { inRestartOrder } from '../../../change/restart/order.ts'
 import { refusalOf } from '../../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
 import { actionMember, type RollView, votersIn } from '../../../change/restart/view.ts'
-import { formatEntry } from '../../../config/java/properties.ts'
 import { hasBehavior } from '../../../config/patch-releases.ts'
 import { releaseOf } from '../../../config/release.ts'
-import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { SecretPrompt } from '../../../ensemble/inventory/password.ts'
 import type { FoundTarget, Target } from '../../../ensemble/inventory/target.ts'
 import { memberActions, restartActions } from '../../../ensemble/member-actions.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { noAnswerError } from '../../../ensemble/outage.ts'
 import { configPathOf } from '../../../ensemble/survey/locate.ts'
-import type { DigestLogin } from '../../../net/client/sasl/digest-md5.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
-import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { Int } from '../../../support/json-types.ts'
 import { NOTHING_TO_UNDO } from '../../../support/plan-phrases.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
@@ -28,10 +23,12 @@ import { prepareRoll } from '../../roll/prepare.ts'
 import type { RollEnv, RollOptions } from '../../roll/work.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
-import { type EnablePlan, hasSuperuser, planEdits, type Restart } from './edits.ts'
+import { type EnablePlan, planEdits } from './edits.ts'
 import { enableKind, KIND, restartWarnings } from './kind.ts'
-import { type NewSuperuser, newSuperuser, withRecordedLogin } from './superuser.ts'
-import { type Survey, surveyMembers } from './survey.ts'
+import { loginOf, sessionsAs, superuserToCreate, withConfirmation } from './login.ts'
+import { type ManualStep, manualSteps } from './manual-steps.ts'
+import { type NewSuperuser, withRecordedLogin } from './superuser.ts'
+import { surveyMembers } from './survey.ts'
 
 export interface EnableOptions extends RollOptions {
   readonly allowDowntime: boolean
@@ -140,22 +137,6 @@ async function prepareRestarts(enabling: Enabling, context: TaskContext): Promis
   return { change: withRecordedLogin(change, target, superuser), files, manual: [] }
 }
 
-/**
- * The superuser that zkops sets up, if a member needs one. If other members already have a superuser, no second one is
- * created. The exception is an interrupted run, whose saved login is used for the remaining members.
- */
-export function superuserToCreate({ members }: Survey, target: Target): NewSuperuser | undefined {
-  if (members.every((member) => member.writable === true || hasSuperuser(member))) return undefined
-  const superuser = newSuperuser(target)
-  if (superuser?.exists) return superuser
-  return members.some(hasSuperuser) ? undefined : superuser
-}
-
-function sessionsAs({ user, password }: NewSuperuser, target: Target, signal: AbortSignal): Promise<Sessions> {
-  const auth = { scheme: 'digest', user, password: { kind: 'prompt' } } as const
-  return sessionsFor({ ...target, auth }, async () => password, signal)
-}
-
 const notChecked = (what: string): Finding => reconfigFinding('reconfig.not-checked', 'info', `not checked: ${what}`)
 
 function unchanged(
@@ -204,57 +185,7 @@ function canRestart({ members, actions }: RollEnv, { exec }: EnableOptions): boo
   return members.every((member) => restartActions(actions.supervisor(actionMember(member))) !== undefined)
 }
 
-function loginOf({ auth }: Target, { credentials }: Sessions): DigestLogin | null {
-  if (auth?.scheme !== 'digest' || credentials === null) return null
-  return { user: auth.user, password: credentials.slice(auth.user.length + 1) }
-}
-
-/** A mistyped password would create an unusable superuser. */
-function withConfirmation(prompt: SecretPrompt): SecretPrompt {
-  return async (question) => {
-    const password = await prompt(question)
-    if (password === (await prompt('Repeat the password: '))) return password
-    throw new ZkopsError('usage', 'the two passwords differ')
-  }
-}
-
-export interface ManualStep {
-  /** The member's id, or null for a step that concerns the whole ensemble. */
-  readonly server: Int | null
-  readonly instruction: string
-  /** @description The lines to set in the member's zoo.cfg. */
-  readonly lines: readonly string[]
-}
-
 const NO_EXECUTOR = refusal(
   'no-executor',
   'cannot edit and restart the members. Pass --connect ssh://HOST --sudo, or list them in zkops.yaml with "exec" or with "restart" and "config" (see "zkops help add-a-member"). Otherwise follow the manual steps',
 )
-
-/** Lists the manual edits and the restart order, for when zkops cannot edit the files or restart the members. */
-function manualSteps(restarts: readonly Restart[], { servers, flags }: Target): readonly ManualStep[] {
-  const step = (server: number | null, instruction: string, lines: string[] = []) => ({ server, instruction, lines })
-  const steps = inRestartOrder(restarts.map(({ member }) => member)).flatMap((member): readonly ManualStep[] => {
-    const { edits, file, propertiesSeen } = restarts.find((restart) => restart.member === member)!
-    const { id, name, state, address } = member
-    const config = servers.find((server) => server.id === id)?.config ?? 'zoo.cfg'
-    const lines = [...edits].map(([key, value]) => formatEntry(key, value))
-    const unchecked = edits.has(SUPER_DIGEST_KEY) && (file === null || !propertiesSeen)
-    const caution = unchecked ? ' (omit superDigest if the file or a JVM flag already sets one)' : ''
-    const myid = `Write ${id} to the file myid in ${file?.get('dataDir') ?? 'the dataDir'} of ${name}.`
-    const leaderNote = state === 'leading' ? ', the leader,' : ''
-
-    const memberSteps: ManualStep[] = []
-    if (state === 'standalone') memberSteps.push(step(id, myid))
-    if (lines.length > 0) {
-      memberSteps.push(step(id, `On ${name} (${address.host}), set these lines in ${config}${caution}:`, lines))
-    }
-    memberSteps.push(step(id, `Restart ${name}${leaderNote} and wait until srvr reports a Mode.`))
-    return memberSteps
-  })
-  return [
-    step(null, 'Check that each server can write to the directory of its zoo.cfg, where it will store the membership.'),
-    ...steps,
-    step(null, `Verify the result: zkops reconfig enable${flags}`),
-  ]
-}
