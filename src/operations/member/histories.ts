@@ -1,6 +1,6 @@
 /* The repairs for members with different histories. A tree is exported to this machine before its member is emptied. */
 
-import { RESYNC_OTHERS } from '../../change/member/gates.ts'
+import { RESYNC_OTHERS } from '../../change/member/join-gates.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 import { planOnMember } from './prepare.ts'
 import type { JobChange, MemberRequest } from './rehearse.ts'

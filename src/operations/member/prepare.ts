@@ -18,7 +18,8 @@ import {
   withNotes,
 } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import { awaitsRelease, changesFiles, needsStart, releaseRefusal } from './course.ts'
+import { awaitsRelease, changesFiles, needsStart } from './course.ts'
+import { releaseRefusal } from './course-refusals.ts'
 import { checkDraft, type DraftChecks, draftChange } from './draft.ts'
 import { type MemberDraft, MemberExecution } from './execution.ts'
 import { observeForChange } from './observe.ts'

@@ -5,7 +5,7 @@
  * after an interruption.
  */
 
-import { keeperRefusal, RESYNC_OTHERS } from '../../change/member/gates.ts'
+import { keeperRefusal, RESYNC_OTHERS } from '../../change/member/join-gates.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import {
   type Applied,

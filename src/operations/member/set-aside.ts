@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { SET_ASIDE } from '../../change/member/gates.ts'
+import { SET_ASIDE } from '../../change/member/join-gates.ts'
 import { targetFlags } from '../../config/inventory/target.ts'
 import { LOSES_NOTHING, NOTHING_APPLIED, reversibleStep } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'

@@ -1,8 +1,8 @@
 /* The checks of a member that was started on changed files. */
 
 import { LAUNCH_ASPECTS } from '../../change/restart/aspects.ts'
-import { compareWith } from '../../change/restart/baseline.ts'
 import type { RestartEnv } from '../../change/restart/commands.ts'
+import { compareWith } from '../../change/restart/compare-baseline.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { nearestRelease } from '../../config/release.ts'
 import { diagnoseCommand } from '../../ensemble/remedies.ts'

@@ -14,16 +14,8 @@ import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import { type InstallPaths, pathsOfInstaller } from '../config/generate/service.ts'
 import { hostNotes } from '../install/host-notes.ts'
-import {
-  configNameRefusal,
-  examineHost,
-  factsOf,
-  hostsRefusal,
-  type InstallOptions,
-  type NewServer,
-  platformRefusal,
-  serverWork,
-} from '../install/hosts.ts'
+import { configNameRefusal, hostsRefusal, platformRefusal } from '../install/host-refusals.ts'
+import { examineHost, factsOf, type InstallOptions, type NewServer, serverWork } from '../install/hosts.ts'
 import { installEmpty, installText, startPhase } from '../install/steps.ts'
 import type { MemberObservation } from './current-state.ts'
 import { draftJoiners } from './draft-joiners.ts'

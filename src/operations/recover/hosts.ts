@@ -10,15 +10,9 @@ import type { Survey } from '../../ensemble/survey/model.ts'
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { pathsOfInstaller } from '../config/generate/service.ts'
 import { hostNotes } from '../install/host-notes.ts'
-import {
-  configNameRefusal,
-  examineHost,
-  factsOf,
-  hostsRefusal,
-  type NewServer,
-  platformRefusal,
-} from '../install/hosts.ts'
-import type { MemberSite } from '../install/members.ts'
+import { configNameRefusal, hostsRefusal, platformRefusal } from '../install/host-refusals.ts'
+import { examineHost, factsOf, type NewServer } from '../install/hosts.ts'
+import type { MemberSite } from '../install/member-site.ts'
 import { moveNotes, moveRefusal } from '../install/rehearse.ts'
 import { sampleOf } from '../install/served.ts'
 import type { RecoveryData } from './deployment.ts'

@@ -15,7 +15,7 @@ import type { MemberPaths } from '../../config/profiles/values.ts'
 import type { Release } from '../../config/release.ts'
 import { isAdminOptIn } from '../../config/topology.ts'
 import { GUESSED_ADMIN_PORT } from '../../net/observe/model.ts'
-import { peerOf } from '../config/joiner/service.ts'
+import { peerOf } from '../config/joiner/service-source.ts'
 import type { Source } from '../config/joiner/source.ts'
 import type { MembersOptions, SurvivingServer, WantedMembers } from './members.ts'
 

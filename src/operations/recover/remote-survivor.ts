@@ -8,7 +8,8 @@ import { loadMember } from '../../config/files/load.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { withoutVersion } from '../../ensemble/survey/survey.ts'
 import type { MemberLocation, RemoteCopy } from '../../input/member/open.ts'
-import { remoteSource, sourceOf } from '../config/joiner/source.ts'
+import { remoteSource } from '../config/joiner/remote-source.ts'
+import { sourceOf } from '../config/joiner/source.ts'
 import type { SurvivingServer } from './members.ts'
 
 export const remoteOf = (location: DataLocation): RemoteCopy | undefined => (location as Partial<MemberLocation>).remote

@@ -7,10 +7,11 @@ import type { RollMember } from '../../change/restart/view.ts'
 import { DYNAMIC_FILE, keysOf, membershipText, withCurrentMembership } from '../../config/file-membership.ts'
 import type { ConfigBuilder, ConfigRequest } from './config-request.ts'
 import { type MemberDraft, settingMismatches } from './draft.ts'
+import { readMemberFile } from './host-access.ts'
 import { type FlagChange, planFlagChange } from './jvm/change.ts'
 import type { FlagDraft } from './jvm/saved.ts'
 import { findPendingDrafts } from './kept-files.ts'
-import { configOf, readConfig, readMemberFile } from './member-config.ts'
+import { configOf, readConfig } from './member-config.ts'
 import type { RollEnv } from './work.ts'
 
 export interface DraftedChange {

@@ -13,7 +13,8 @@ import { rewriteProperties } from '../../config/rewrite.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { keepLayout } from './config-layout.ts'
 import type { FlagRequest } from './jvm/draft.ts'
-import { type FlagOptions, heapFlag, isEmpty, MAX_HEAP, requestedFlags } from './jvm/flags.ts'
+import { heapFlag, isEmpty, MAX_HEAP } from './jvm/flags.ts'
+import { type FlagOptions, requestedFlags } from './jvm/requested-flags.ts'
 import { readSavedStates, type SavedState } from './jvm/saved.ts'
 
 export interface ConfigOptions {

@@ -2,7 +2,7 @@
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
 import { REGRESSION_CODES } from '../../change/restart/aspects.ts'
-import { lostSince } from '../../change/restart/gates.ts'
+import { lostSince } from '../../change/restart/rejoin-gate.ts'
 import type { RollView } from '../../change/restart/view.ts'
 import { CUT_OFF, CUT_OFF_HINT, isCutOff } from '../../ensemble/outage.ts'
 import { isCode, type ZkopsError } from '../../support/errors.ts'

@@ -3,7 +3,7 @@
  * serving although this machine cannot query them.
  */
 
-import { UNREACHED } from '../../change/restart/gates.ts'
+import { UNREACHED } from '../../change/restart/state-text.ts'
 import { CUT_OFF, isCutOff, RECOVER_HINT, unreachedVoters } from '../../ensemble/outage.ts'
 import type { Check } from '../../support/change.ts'
 import { QUORUM_CHECK } from '../../support/plan-phrases.ts'

@@ -5,14 +5,15 @@
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
 import { regressionOf } from '../../change/restart/aspects.ts'
-import { compareWith } from '../../change/restart/baseline.ts'
-import { restartAgain } from '../../change/restart/commands.ts'
+import { compareWith } from '../../change/restart/compare-baseline.ts'
 import { blockedBy } from '../../change/restart/gates.ts'
+import { restartAgain } from '../../change/restart/restart-again.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type FailedStep, type Failure, hintOf, phaseOf, resumeAdvice, stoppedBy } from './failed-step.ts'
-import { requirePreflight, surveyMembers } from './preflight.ts'
+import { surveyMembers } from './member-facts.ts'
+import { requirePreflight } from './preflight.ts'
 import { restartKind } from './restart.ts'
 import type { Reversal, Rollback, RollWork } from './work.ts'
 

@@ -1,6 +1,6 @@
 /* The instructions with which an operator enables reconfig by hand. */
 
-import { inRestartOrder } from '../../../change/restart/gates.ts'
+import { inRestartOrder } from '../../../change/restart/order.ts'
 import { formatEntry } from '../../../config/java/properties.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'

@@ -2,7 +2,6 @@
 
 import { findTargetToChange } from '../../../change/ensemble/maintenance.ts'
 import { observerOf } from '../../../change/restart/observer.ts'
-import { inRestartOrder } from '../../../change/restart/order.ts'
 import { refusalOf } from '../../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
 import { actionMember, type RollView, votersIn } from '../../../change/restart/view.ts'

@@ -6,10 +6,11 @@
 import { posix } from 'node:path'
 import type { Route } from '../../../ensemble/supervisor/command.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
-import { type Caller, callerOf, readText } from './caller.ts'
+import { type Caller, callerOf } from './caller.ts'
 import type { Carrier, FlagFile, FlagLauncher, Texts } from './launcher.ts'
 import { isObstacle, type Obstacle } from './launcher.ts'
 import { type LauncherHost, MAIN_CLASS, type Program, traceLauncher, tryJava } from './launcher-trace.ts'
+import { readText } from './read-text.ts'
 import { assignsVariable, commandCarriers, expandedCommand, extendsVariable } from './service.ts'
 import { appendToShell } from './text.ts'
 

@@ -9,8 +9,8 @@ import { quoted } from '../../../support/shell-words.ts'
 import { hostOf, replaceScript } from '../host-access.ts'
 import { configOf } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
-import { readText } from './caller.ts'
 import { routeOf } from './draft.ts'
+import { readText } from './read-text.ts'
 import type { FlagDraft } from './saved.ts'
 
 export const isUnitFile = (path: string): boolean => path.startsWith('/etc/systemd/')

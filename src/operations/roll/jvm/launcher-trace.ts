@@ -10,9 +10,10 @@ import { withEnvironment } from '../../../ensemble/survey/flags.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import { call } from '../../../support/shell-words.ts'
-import { type Caller, parseVariables } from './caller.ts'
+import type { Caller } from './caller.ts'
 import type { JavaCommand, Texts } from './launcher.ts'
 import { expandedCommand, type Variables } from './service.ts'
+import { parseVariables } from './service-facts.ts'
 
 /** `java` is a unit that calls Java itself, and `debian` the init script of Debian's package. */
 export interface Program {

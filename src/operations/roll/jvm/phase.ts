@@ -5,8 +5,9 @@
 
 import type { RollMember } from '../../../change/restart/view.ts'
 import type { RollEnv, RollPhase } from '../work.ts'
-import { flagProblem, installFlags } from './install.ts'
+import { installFlags } from './install.ts'
 import type { FlagDraft } from './saved.ts'
+import { flagProblem } from './verify.ts'
 
 /** Extends the phase that installs zoo.cfg. `undo` is the command that restores the saved files, and `backup` their place. */
 export function withFlags(
