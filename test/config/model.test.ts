@@ -3,7 +3,7 @@ import { canonicalServer, isQuorum, readEnsemble } from '../../src/config/ensemb
 import { ipv4, ipv6 } from '../../src/config/java/inet.ts'
 import { parseJvmEnv } from '../../src/config/jvm-env.ts'
 import { isSince, releaseOf } from '../../src/config/release.ts'
-import { versionOfName } from '../../src/config/verdict/verdict.ts'
+import { versionOfName } from '../../src/config/verdict/read-pairs.ts'
 
 const ensembleOf = (...lines: readonly string[]) =>
   readEnsemble(

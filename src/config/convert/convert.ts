@@ -7,6 +7,7 @@
  */
 
 import { basename } from 'node:path'
+import { adminSettings, isAdminOptIn } from '../admin-server.ts'
 import { isTrue } from '../java/values.ts'
 import { flagAssignment } from '../jvm-env.ts'
 import { aliasOf, isReadBy, keySpec } from '../keys/table.ts'
@@ -15,7 +16,6 @@ import { type Member, type Setting, serverEntryOf, settingOf } from '../member.t
 import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
-import { adminSettings, isAdminOptIn } from '../topology.ts'
 import { consumedAs, EARLY_STRICT } from '../verdict/static-keys.ts'
 import { type ConfigChange, type Draft, recordChange, setKey } from './changes.ts'
 import { type ConvertedMembers, convertMembers, type MembersInput } from './members.ts'

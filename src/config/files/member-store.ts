@@ -4,14 +4,8 @@ import { attempt } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { type Member, settingOf } from '../member.ts'
 import type { Release } from '../release.ts'
-import {
-  type ConfiguredStore,
-  configuredStores,
-  judgeStore,
-  type MemberStore,
-  type ReadAccess,
-  type StoreEvidence,
-} from '../security/store.ts'
+import { type ConfiguredStore, configuredStores } from '../security/configured-stores.ts'
+import { judgeStore, type MemberStore, type ReadAccess, type StoreEvidence } from '../security/store.ts'
 import { privateKeys } from './open-key.ts'
 import { openStore, pemCertificates, type StoreKind, storeKind, withoutPaddedBlocks } from './open-store.ts'
 import { isProblem } from './problem.ts'

@@ -3,7 +3,8 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
 import { decryptKey, type StoredKey, UnknownCipher } from '../../formats/keystore/decrypt.ts'
 import { readJks } from '../../formats/keystore/jks.ts'
-import { expiryOf, issuerChain, missingUsage } from '../security/certificate.ts'
+import { expiryOf, missingUsage } from '../security/certificate.ts'
+import { issuerChain } from '../security/issuers.ts'
 import { type OpenedStore, openStore, storeKind } from './open-store.ts'
 
 interface Identity {

@@ -7,7 +7,7 @@ import { isJks, readJks } from '../../formats/keystore/jks.ts'
 import { legacyCipherOf } from '../../formats/keystore/legacy-cipher.ts'
 import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
 import { getOrInsert } from '../../support/group.ts'
-import { issuerChain } from '../security/certificate.ts'
+import { issuerChain } from '../security/issuers.ts'
 
 export type StoreKind = 'PEM' | 'PKCS12' | 'JKS'
 

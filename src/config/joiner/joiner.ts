@@ -9,6 +9,7 @@
  * In 3.6 and later, db.autocreate=false (without an `initialize` file) also stops an empty joiner from voting.
  */
 
+import { isAdminOptIn } from '../admin-server.ts'
 import { isEntryKey, type ServerLine } from '../ensemble.ts'
 import { formatEntry } from '../java/properties.ts'
 import { flagAssignment, flagFileName } from '../jvm-env.ts'
@@ -16,7 +17,7 @@ import { keySpec } from '../keys/table.ts'
 import { type Member, type Setting, settingOf } from '../member.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
-import { hostKind, isAdminOptIn } from '../topology.ts'
+import { hostKind } from '../topology.ts'
 import { type Joiner, reboundSettings } from './addresses.ts'
 import type { KeyValue } from './host-findings.ts'
 

@@ -1,7 +1,8 @@
 /* Lint rules about how clients and servers are authenticated and audited. */
 
 import { isOn, type Member, settingOf } from '../member.ts'
-import { jaasPath, judgeLogins } from '../security/login.ts'
+import { judgeLogins } from '../security/login.ts'
+import { jaasPath } from '../security/login-section.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
 export const AUTHENTICATION_RULES: readonly Rule[] = [

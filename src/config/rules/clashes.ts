@@ -2,7 +2,8 @@
 
 import { dirname, win32 } from 'node:path'
 import { type Member, memberId, type Setting, settingOf } from '../member.ts'
-import { advertisedHosts, hostKind } from '../topology.ts'
+import { hostKind } from '../topology.ts'
+import { advertisedHosts } from '../wildcard-hosts.ts'
 import type { Issue, MemberIssue } from './rule.ts'
 
 const formatEndpoint = ({ host, port }: { host: string; port: number }) => `${host.toLowerCase()}:${port}`

@@ -1,7 +1,7 @@
 /* Lint rules about the files that a reconfiguration writes. */
 
 import { whileStopped } from '../../support/advice.ts'
-import { versionOfName } from '../verdict/verdict.ts'
+import { versionOfName } from '../verdict/read-pairs.ts'
 import { memberRule, type Rule } from './rule.ts'
 
 export const DYNAMIC_FILE_RULES: readonly Rule[] = [

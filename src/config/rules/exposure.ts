@@ -1,9 +1,10 @@
 /* Lint rules about what a client can do without a login, and about monitoring endpoints that are switched off. */
 
+import { adminAddress, adminSettings, isAdminOptIn } from '../admin-server.ts'
 import { listItems } from '../keys/meaning.ts'
 import { isOn, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
-import { adminAddress, adminSettings, hostKind, isAdminOptIn } from '../topology.ts'
+import { hostKind } from '../topology.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
 /** These whitelist entries let any client list all watches, which can stall the server. */

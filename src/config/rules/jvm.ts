@@ -1,12 +1,12 @@
 /* Lint rules about the flags and classes that the JVM is given. */
 
-import { didYouMean } from '../../support/did-you-mean.ts'
 import { isFlagKnown, type JvmEnv } from '../jvm-env.ts'
-import { aliasOf, isReadBy, KEYS, keySpec, propertyOf } from '../keys/table.ts'
+import { aliasOf, KEYS, propertyOf } from '../keys/table.ts'
 import type { KeySpec } from '../keys/types.ts'
 import type { Diagnostic } from '../launcher/shell.ts'
 import { configuredKeys, type Member, settingOf } from '../member.ts'
 import { minimumJava, type Release } from '../release.ts'
+import { unknownClass } from './class-names.ts'
 import { type LintContext, type MemberIssue, memberRule, type Rule } from './rule.ts'
 
 const MAX_REPORTED = 20
@@ -21,19 +21,20 @@ function issuesOf(diagnostics: readonly Diagnostic[] | undefined, prefix: string
 }
 
 /** Finds the properties that resemble a key, but have the wrong case or prefix. */
-function unreadProperties(member: Member): readonly MemberIssue[] {
-  return [...member.flags].flatMap(([name, flag]) => {
+function* unreadProperties(member: Member): Generator<MemberIssue> {
+  for (const [name, flag] of member.flags) {
     const key = name.replace(/^zookeeper\./i, '')
     const spec = KEYS.find((candidate) => candidate.name.toLowerCase() === key.toLowerCase()) ?? aliasOf(key)
     const intendedName = intendedProperty(key, spec)
     // Launchers often pass both spellings.
     const isRedundant = settingOf(member, spec?.name ?? key)?.value === flag.value
-    if (!intendedName || intendedName === name || isRedundant) return []
+    if (!intendedName || intendedName === name || isRedundant) continue
+
     const cause = intendedName.toLowerCase() === name.toLowerCase() ? ': property names are case-sensitive' : ''
     const message = `no server reads -D${name}${cause}`
     const remedy = `Rename the flag to -D${intendedName}.`
-    return { file: flag.file, message, evidence: { line: flag.line }, remedy }
-  })
+    yield { file: flag.file, message, evidence: { line: flag.line }, remedy }
+  }
 }
 
 function intendedProperty(key: string, spec: KeySpec | undefined): string | null {
@@ -42,80 +43,31 @@ function intendedProperty(key: string, spec: KeySpec | undefined): string | null
 }
 
 /** A removed option is an error if the Java version is known to reject it, and a warning if that is unknown. */
-function removedOptions(jvm: JvmEnv, { release, facts }: LintContext): readonly MemberIssue[] {
-  if (jvm.removed.length === 0) return []
+function* removedOptions(jvm: JvmEnv, { release, facts }: LintContext): Generator<MemberIssue> {
+  if (jvm.removed.length === 0) return
   const installedJava = jvm.java === null ? undefined : facts.host?.javaVersion?.(jvm.java)
-  const oldestPossibleJava = Math.max(installedJava ?? 0, minimumJava(release.name))
+  const oldestJava = oldestPossibleJava(installedJava, release)
   // `removed` is empty if this switch is set, but it could still be among flags that were not evaluated.
-  const cannotBeIgnored = isFlagKnown(jvm, '-XX:+IgnoreUnrecognizedVMOptions')
-  return jvm.removed.slice(0, MAX_REPORTED).flatMap(({ file, line, option, since }) => {
-    const isRemoved = oldestPossibleJava >= since
-    if (!isRemoved && installedJava !== undefined) return []
-    const isCertain = isRemoved && cannotBeIgnored
-    const javaNote =
-      oldestPossibleJava === installedJava
-        ? `Java ${installedJava} is installed`
-        : `ZooKeeper ${release.line} needs Java ${oldestPossibleJava}`
-    return {
-      file,
-      level: isCertain ? undefined : 'MEDIUM',
-      message: `Java ${since} and later do not start with ${option}${isRemoved ? `, and ${javaNote}` : ''}`,
-      evidence: { line, since },
-      remedy:
-        'Remove the option. From Java 9 on, G1 is the default collector, and -Xlog:gc* replaces the GC logging options.',
-    }
-  })
-}
+  const mayBeIgnored = !isFlagKnown(jvm, '-XX:+IgnoreUnrecognizedVMOptions')
+  const remedy =
+    'Remove the option. From Java 9 on, G1 is the default collector, and -Xlog:gc* replaces the GC logging options.'
 
-const QUALIFIED_CLASS_NAME = /^[\w$]+(\.[\w$]+)+$/
-const PACKAGE = 'org.apache.zookeeper.'
-
-/** Returns the bundled classes that a key can name, relative to ZooKeeper's package. */
-function bundledClasses(key: string, { minor }: Release): readonly string[] {
-  switch (key.startsWith('authProvider.') ? 'authProvider.N' : key) {
-    case 'serverCnxnFactory':
-      return ['server.NIOServerCnxnFactory', 'server.NettyServerCnxnFactory']
-    case 'watchManagerName':
-      return ['server.watch.WatchManager', 'server.watch.WatchManagerOptimized']
-    case 'audit.impl.class':
-      return [minor >= 8 ? 'audit.Slf4jAuditLogger' : 'audit.Log4jAuditLogger']
-    case 'metricsProvider.className':
-      return ['impl.Default', 'impl.Null', 'prometheus.Prometheus'].map((name) => `metrics.${name}MetricsProvider`)
-    case 'authProvider.N': {
-      const names = ['SASL', 'Digest', 'IP']
-      if (minor >= 5) names.push('X509')
-      if (minor >= 6) names.push('Key', 'Ensemble')
-      return names.map((name) => `server.auth.${name}AuthenticationProvider`)
+  for (const { file, line, option, since } of jvm.removed.slice(0, MAX_REPORTED)) {
+    const message = `Java ${since} and later do not start with ${option}`
+    const evidence = { line, since }
+    if (oldestJava.version >= since) {
+      const level = mayBeIgnored ? 'MEDIUM' : undefined
+      yield { file, level, message: `${message}, and ${oldestJava.reason}`, evidence, remedy }
+    } else if (installedJava === undefined) {
+      yield { file, level: 'MEDIUM', message, evidence, remedy }
     }
-    default:
-      return []
   }
 }
 
-function unknownClass(member: Member, key: string, release: Release): MemberIssue | undefined {
-  const classes = bundledClasses(key, release).map((name) => PACKAGE + name)
-  if (classes.length === 0) return undefined
-  const spec = keySpec(key)
-  const setting = settingOf(member, key)
-  if (setting === undefined || (spec !== undefined && !isReadBy(spec, release))) return undefined
-
-  const { value } = setting
-  // Classes of other vendors may be on the server's class path.
-  const isThirdParty = QUALIFIED_CLASS_NAME.test(value) && !didYouMean(value.slice(0, PACKAGE.length), [PACKAGE])
-  if (classes.includes(value) || isThirdParty) return undefined
-
-  const nearestClass = classes.find((name) => name.endsWith(`.${value}`)) ?? didYouMean(value, classes)
-  // The package of another Apache project may resemble ZooKeeper's, without being a misspelling of it.
-  const isPlugin = nearestClass === undefined && value.startsWith('org.apache.') && !value.startsWith(PACKAGE)
-  if (isPlugin) return undefined
-  return {
-    setting,
-    message: `ZooKeeper ${release.name} has no class "${value}" for ${key}`,
-    // A server starts without an authentication provider or audit logger that it does not use.
-    level: /^(authProvider|audit)\./.test(key) ? 'HIGH' : 'ERROR',
-    remedy: nearestClass === undefined ? undefined : `Set ${setting.key}=${nearestClass}`,
-    evidence: { value, didYouMean: nearestClass ?? null },
-  }
+function oldestPossibleJava(installed: number | undefined, release: Release): { version: number; reason: string } {
+  const version = Math.max(installed ?? 0, minimumJava(release.name))
+  if (version === installed) return { version, reason: `Java ${version} is installed` }
+  return { version, reason: `ZooKeeper ${release.line} needs Java ${version}` }
 }
 
 export const JVM_RULES: readonly Rule[] = [

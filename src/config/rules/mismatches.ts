@@ -5,89 +5,40 @@ import { exactSizeText } from '../../support/size.ts'
 import { comparedKeys, comparedValue } from '../compare.ts'
 import { isPublicSetting } from '../disclosure.ts'
 import { isFlagKnown, LAUNCHER_HEAP_MIB } from '../jvm-env.ts'
-import { aliasOf, isKnownKey, isReadBy, keySpec } from '../keys/table.ts'
+import { aliasOf, isReadBy, keySpec } from '../keys/table.ts'
 import { displaySettingValue, effectiveOf, type Member, serverEntryOf } from '../member.ts'
 import { MIB } from '../profiles/sizing.ts'
 import type { Release } from '../release.ts'
 import type { Issue, LintContext } from './rule.ts'
+import { CRITICAL_KEYS, isLocalKey, isSharedKey, PER_HOST_KEY, PER_MEMBER_KEY } from './shared-keys.ts'
 
-/** Even an observer or a new member must have the same values for these keys. */
-export const SHARED_KEYS: readonly string[] = [
-  'initLimit',
-  'syncLimit',
-  'minSessionTimeout',
-  'maxSessionTimeout',
-  'maxClientCnxns',
-  'globalOutstandingLimit',
-  'standaloneEnabled',
-  'sslQuorum',
-  'portUnification',
-  'quorum.auth.enableSasl',
-  'quorum.auth.learnerRequireSasl',
-  'quorum.auth.serverRequireSasl',
-  'ssl.quorum.protocol',
-  'ssl.quorum.hostnameVerification',
-  'ssl.clientAuth',
-  'skipACL',
-  'digest.enabled',
-  'forceSync',
-  'snapCount',
-  'preAllocSize',
-  'multiAddress.enabled',
-  'fips-mode',
-  'extendedTypesEnabled',
-  'enforce.auth.enabled',
-  'enforce.auth.schemes',
-  'enforceQuota',
-  'electionAlg',
-  'DigestAuthenticationProvider.superDigest',
-  'DigestAuthenticationProvider.digestAlg',
-  'ensembleAuthName',
-  'serverCnxnFactory',
-  'localSessionsEnabled',
-  'jute.maxbuffer.extrasize',
-  '4lw.commands.whitelist',
-]
-/** The same holds for these, which have lint rules of their own. */
-export const CRITICAL_KEYS: readonly string[] = ['tickTime', 'reconfigEnabled', 'jute.maxbuffer']
-const SECURITY_KEY = /auth|sasl|superUser|FromPrincipal/i
-/** These keys follow from a member's role, directories, stores or first start. */
-const PER_MEMBER_KEY = /^(peerType|clientPort|dataDir|dataLogDir|(db|datadir)\.autocreate)$|Store\.password/
-/** A host or its launcher may need its own value for these, so a difference is only a note. */
-const PER_HOST_KEY = /^(quorumListenOnAllIPs|snapshot\.trust|jmx\.)|(Store\.type|Threads|\.principal|servicePrincipal)$/
 const DEFAULT_HEAP_BYTES = LAUNCHER_HEAP_MIB * MIB
 
-const isLocalKey = (key: string): boolean => ['path', 'host', 'port'].includes(keySpec(key)?.type ?? '')
-const isSharedKey = (key: string): boolean => SHARED_KEYS.includes(key) || SECURITY_KEY.test(key)
-
-/** Whether a server reads the key, and needs the value that the other members have. */
-export function mustAgree(key: string, hasSameRole: boolean): boolean {
-  const mayDiffer = PER_MEMBER_KEY.test(key) || PER_HOST_KEY.test(key) || isLocalKey(key)
-  if (!isKnownKey(key) || mayDiffer) return false
-  return hasSameRole || isSharedKey(key) || CRITICAL_KEYS.includes(key)
-}
-
 /** Pairs each member outside the largest group of equal values with a member of that group. */
-export function outliers(
-  members: readonly Member[],
-  groupKey: (member: Member) => string,
-): readonly [outlier: Member, majorityMember: Member][] {
+export function outliers<T>(
+  members: readonly T[],
+  groupKey: (member: T) => string,
+): readonly [outlier: T, majorityMember: T][] {
   const [largestGroup, ...otherGroups] = [...groupBy(members, groupKey).values()].sort((a, b) => b.length - a.length)
   return otherGroups.flat().map((member) => [member, largestGroup![0]!])
 }
 
 /** Observers are sized and tuned for their own load, so most keys are compared only within a role. */
 export function allMismatches({ members, release }: LintContext): readonly Issue[] {
-  const roleOf = (member: Member): string =>
-    serverEntryOf(member)?.role ?? effectiveOf(member, 'peerType', release)!.toLowerCase()
-  const membersByRole = [...groupBy(members, roleOf).values()]
+  const membersByRole = [...groupBy(members, (member) => roleOf(member, release)).values()]
   return comparedKeys(members).flatMap((key) => {
     if (key === '-Xmx') return membersByRole.flatMap(heapMismatches)
-    if (!hasEffect(key, release) || PER_MEMBER_KEY.test(key) || CRITICAL_KEYS.includes(key)) return []
+    const hasOwnRule = CRITICAL_KEYS.includes(key)
+    if (!hasEffect(key, release) || PER_MEMBER_KEY.test(key) || hasOwnRule) return []
+
     const groups = isSharedKey(key) ? [members] : membersByRole
     const issues = groups.flatMap((group) => findMismatches(group, key, release))
     return PER_HOST_KEY.test(key) ? issues.map((issue): Issue => ({ ...issue, level: 'LOW' })) : issues
   })
+}
+
+function roleOf(member: Member, release: Release): string {
+  return serverEntryOf(member)?.role ?? effectiveOf(member, 'peerType', release)!.toLowerCase()
 }
 
 /** Whether a key is a setting that the release reads. Server entries have a rule of their own. */
@@ -98,36 +49,46 @@ function hasEffect(key: string, release: Release): boolean {
   return spec.place !== 'member' && isReadBy(spec, release)
 }
 
-/** Paths, hosts and ports belong to one member, so only their presence is compared. */
+/** One member's value of a key. */
+interface MemberValue {
+  readonly member: Member
+  /** The line or JVM flag that sets the key, if any. */
+  readonly setting: Issue['setting']
+  /** Members agree if their texts are equal. */
+  readonly text: string
+}
+
 export function findMismatches(members: readonly Member[], key: string, release: Release): readonly Issue[] {
-  const values = new Map(members.map((member) => [member, comparedValue(member, key, release)]))
-  const settingIn = (member: Member): Issue['setting'] => values.get(member)!.setting
-  if (!members.some(settingIn)) return []
-  const isLocal = isLocalKey(key)
-  const textOf = (member: Member): string => {
-    const { meaning } = values.get(member)!
-    if (meaning === null) return 'not set'
-    return isLocal ? 'set' : meaning
-  }
+  const values = members.map((member) => memberValue(member, key, release))
+  if (!values.some(({ setting }) => setting)) return []
+  const mismatches = outliers(knownValues(values, key), ({ text }) => text)
+  return mismatches.map(([outlier, majority]) => mismatchIssue(key, outlier, majority))
+}
 
-  // A setting that is not the line in zoo.cfg comes from a JVM flag.
-  const usesFlag = (member: Member): boolean =>
-    settingIn(member) !== undefined && settingIn(member) !== member.settings.get(key)
-  const [flag] = members.filter(usesFlag).map(settingIn)
-  // A member whose flags are unknown is left out, because it may have the flag that another one has.
-  const hasKnownValue = (member: Member): boolean =>
-    flag === undefined || settingIn(member) !== undefined || isFlagKnown(member.jvm, `-D${flag.key}=`)
+function memberValue(member: Member, key: string, release: Release): MemberValue {
+  const { setting, meaning } = comparedValue(member, key, release)
+  if (meaning === null) return { member, setting, text: 'not set' }
+  // Paths, hosts and ports belong to one member, so only their presence is compared.
+  return { member, setting, text: isLocalKey(key) ? 'set' : meaning }
+}
 
-  return outliers(members.filter(hasKnownValue), textOf).map(([member, majorityMember]) => {
-    const value = displaySettingValue(key, textOf(member))
-    const majorityValue = displaySettingValue(key, textOf(majorityMember))
-    // Different secrets are displayed alike.
-    const message =
-      value === majorityValue
-        ? `${key} differs from most members`
-        : `${key} is ${value} here and ${majorityValue} on most members`
-    return { member, setting: settingIn(member), key, message, evidence: { value, others: majorityValue } }
-  })
+/** If one member sets the key by a JVM flag, a member whose flags are unknown may do so too, and is left out. */
+function knownValues(values: readonly MemberValue[], key: string): readonly MemberValue[] {
+  const isFromFlag = ({ member, setting }: MemberValue) => setting !== undefined && setting !== member.settings.get(key)
+  const flag = values.find(isFromFlag)?.setting
+  if (flag === undefined) return values
+  return values.filter(({ member, setting }) => setting !== undefined || isFlagKnown(member.jvm, `-D${flag.key}=`))
+}
+
+function mismatchIssue(key: string, { member, setting, text }: MemberValue, majority: MemberValue): Issue {
+  const value = displaySettingValue(key, text)
+  const majorityValue = displaySettingValue(key, majority.text)
+  // Different secrets are displayed alike.
+  const message =
+    value === majorityValue
+      ? `${key} differs from most members`
+      : `${key} is ${value} here and ${majorityValue} on most members`
+  return { member, setting, key, message, evidence: { value, others: majorityValue } }
 }
 
 /** A heap is often a share of its host's memory, so a difference below a factor of two is only a note. */

@@ -1,138 +1,13 @@
 /* Lint rules about lines that the parser rejects, ignores or overrides. */
 
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
-import { quoted } from '../../support/shell-words.ts'
-import { isEntryKey } from '../ensemble.ts'
-import { integerProperty, JavaError } from '../java/values.ts'
+import { integerProperty } from '../java/values.ts'
 import { isFlagKnown } from '../jvm-env.ts'
-import { aliasOf, isKnownKey, KEYS, keySpec } from '../keys/table.ts'
-import { displaySettingValue, type Member, type Setting, settingOf, settingsOf } from '../member.ts'
-import { DEFAULT_PROMETHEUS_PORT, NO_PROMETHEUS_PORT } from '../prometheus.ts'
-import type { Release } from '../release.ts'
-import { consumedAs, readStatic } from '../verdict/static-keys.ts'
+import { displaySettingValue, type Setting, settingOf, settingsOf } from '../member.ts'
 import { flagRemedy } from './flag-remedy.ts'
+import { rejectionIssue } from './rejection.ts'
 import { filesRule, type MemberIssue, memberRule, type Rule } from './rule.ts'
-
-/** Returns a remedy for causes that are not obvious from the server's error message. */
-function remedyFor(member: Member, serverError: string): string | undefined {
-  const settings = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
-  const servers = settings.filter(({ key }) => key.startsWith('server.'))
-  // If trailing whitespace breaks an entry, the error quotes its last field.
-  const lastField = (value: string): string => value.split(/[:;]/).at(-1)!
-  const paddedEntry = servers.find((server) => server.padded && serverError.includes(lastField(server.value)))
-  if (paddedEntry !== undefined) {
-    const fix = paddedEntry.file === '-' ? 'Remove it.' : `Remove it with: zkops config fmt ${quoted(paddedEntry.file)}`
-    return `${paddedEntry.key} on line ${paddedEntry.line} has trailing whitespace. ${fix}`
-  }
-  if (serverError === NO_PROMETHEUS_PORT) {
-    return `Set metricsProvider.httpPort=${DEFAULT_PROMETHEUS_PORT}, which was the default up to 3.9.`
-  }
-  if (/multiAddress/i.test(serverError)) return flagRemedy(member, '-Dzookeeper.multiAddress.enabled=true')
-  const isDnsFailure = /Name or service not known|name resolution/.test(serverError)
-  if (!isDnsFailure) return undefined
-  return 'The name does not resolve on this machine. Correct it, or run lint where it resolves.'
-}
-
-/** The setting whose value gives this error. A message such as `For input string: "60s"` does not name it. */
-function rejectedSetting({ settings, ensemble }: Member, serverError: string, release: Release): Setting | undefined {
-  const givesError = ({ key, value }: Setting): boolean => {
-    try {
-      readStatic(key, value, consumedAs(key, release) ?? 'text', release)
-      return false
-    } catch (error) {
-      return error instanceof JavaError && error.message === serverError
-    }
-  }
-  const input = /^For input string: "(.+)"/.exec(serverError)?.[1]
-  const containsInput = ({ key, value }: Setting): boolean => input !== undefined && `${key}=${value}`.includes(input)
-  return [...settings.values()].find(givesError) ?? ensemble.unreadable.find(containsInput)
-}
-
-/** Limits the spelling suggestions. A file with more unknown keys than this is not a configuration. */
-const MAX_SUGGESTIONS = 100
-
-/** Many guides recommend requireClientAuthScheme, which no release has read. */
-const REQUIRE_SASL =
-  'Clients can connect without a login. To require one, replace the key with sessionRequireClientSASLAuth=true (3.6 and later).'
-
-const KEY_NAMES = KEYS.map(({ name }) => name)
-
-const PROPERTY_PREFIX = 'zookeeper.'
-const MISSPELLED_SERVER_KEY = /^servers?\.?\d+$/i
-
-function* unknownKeys({ settings }: Member): Generator<MemberIssue> {
-  let remainingSuggestions = MAX_SUGGESTIONS
-  for (const setting of settings.values()) {
-    const { key } = setting
-    if (!mayBeMisspelled(key)) continue
-    if (MISSPELLED_SERVER_KEY.test(key)) {
-      yield misspelledServer(setting)
-      continue
-    }
-    const suggestion = remainingSuggestions > 0 ? didYouMean(key, KEY_NAMES) : undefined
-    remainingSuggestions--
-    if (suggestion !== undefined || !isKnownKey(key)) yield unreadKey(setting, suggestion)
-  }
-}
-
-function mayBeMisspelled(key: string): boolean {
-  if (keySpec(key) !== undefined || isEntryKey(key)) return false
-  // config.ineffective-key reports these keys.
-  if (aliasOf(key) !== undefined || key.startsWith(PROPERTY_PREFIX)) return false
-  // Providers define their own keys, but TLS keys are still checked for typos.
-  return !isKnownKey(key) || key.startsWith('ssl.')
-}
-
-function misspelledServer(setting: Setting): MemberIssue {
-  const intendedKey = `server.${setting.key.replace(/\D/g, '')}`
-  return {
-    setting,
-    message: `${setting.key} is not read as a member: expected ${intendedKey}`,
-    level: 'HIGH',
-    remedy: `Rename the key to ${intendedKey}.`,
-    evidence: { didYouMean: intendedKey },
-  }
-}
-
-function unreadKey(setting: Setting, suggestion: string | undefined): MemberIssue {
-  const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`
-  const rename = suggestion === undefined ? undefined : `Rename the key to ${suggestion}, or remove the line.`
-  return {
-    setting,
-    message: `no server reads ${setting.key}${hint}`,
-    remedy: setting.key === 'requireClientAuthScheme' ? REQUIRE_SASL : rename,
-    evidence: { didYouMean: suggestion ?? null },
-  }
-}
-
-function ineffectiveKey(member: Member, setting: Setting): MemberIssue | undefined {
-  const { key } = setting
-  const value = displaySettingValue(key, setting.value)
-  const hasPrefix = key.startsWith(PROPERTY_PREFIX)
-  const intendedSpec = hasPrefix ? keySpec(key.slice(PROPERTY_PREFIX.length)) : aliasOf(key)
-  if (intendedSpec !== undefined) {
-    const { name, place } = intendedSpec
-    const replacement = place === 'flag' ? `-D${name}=${value} as a JVM flag` : `${name}=${value}`
-    const message = `${key} has no effect here: no server reads it`
-    return {
-      setting,
-      message,
-      remedy: `Use ${replacement} instead.`,
-      evidence: { write: replacement, didYouMean: name },
-    }
-  }
-  if (hasPrefix) {
-    const message = `${key} has no effect here: the server adds the "zookeeper." prefix again`
-    return { setting, message, remedy: `Use ${key.slice(PROPERTY_PREFIX.length)} instead, if that key exists.` }
-  }
-
-  // jute.maxbuffer has a rule of its own.
-  if (keySpec(key)?.place !== 'flag' || key === 'jute.maxbuffer') return undefined
-  const flag = `-D${key}=${value}`
-  const message = `${key} has no effect here: it works only as a JVM flag`
-  return { setting, message, remedy: flagRemedy(member, flag), evidence: { write: flag } }
-}
+import { ineffectiveKey, unknownKeys } from './unread-keys.ts'
 
 function* duplicateKeys(settings: readonly Setting[]): Generator<MemberIssue> {
   const lastByKey = new Map<string, Setting>()
@@ -159,21 +34,7 @@ export const PARSING_RULES: readonly Rule[] = [
     source: 'QuorumPeerConfig.parse',
     *check({ release, verdicts }) {
       for (const [member, { accepted, serverError }] of verdicts) {
-        if (accepted) continue
-        const isDirectoryWithoutConfig = serverError?.endsWith('(Is a directory)') && member.settings.size === 0
-        if (isDirectoryWithoutConfig) {
-          yield {
-            member,
-            message: `no configuration in ${member.file}: found no zoo.cfg, zookeeper.properties or zookeeper.conf`,
-            remedy: 'Pass the configuration file, or a directory that contains it.',
-            evidence: { serverError, zookeeper: release.name, noConfiguration: true },
-          }
-          continue
-        }
-        const message = `ZooKeeper ${release.name} rejects this file: ${serverError}`
-        const setting = rejectedSetting(member, serverError ?? '', release)
-        const remedy = remedyFor(member, serverError ?? '')
-        yield { member, setting, message, remedy, evidence: { serverError, zookeeper: release.name } }
+        if (!accepted) yield rejectionIssue(member, serverError, release)
       }
     },
   }),

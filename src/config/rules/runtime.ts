@@ -1,10 +1,10 @@
 /* Lint rules about the limits and switches of a running server. */
 
+import { isAdminOptIn } from '../admin-server.ts'
 import { votersOf } from '../ensemble.ts'
 import { juteLimit } from '../jute-limit.ts'
 import { defaultOf, keySpec } from '../keys/table.ts'
 import { isOn, numberOf, settingOf } from '../member.ts'
-import { isAdminOptIn } from '../topology.ts'
 import { findMismatches } from './mismatches.ts'
 import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
 

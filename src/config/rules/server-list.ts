@@ -1,99 +1,14 @@
 /* Lint rules about the ids and hosts of the server list. */
 
-import { groupBy } from '../../support/group.ts'
-import { canonicalEntries, type Ensemble, votersOf } from '../ensemble.ts'
 import { ipv4, ipv6 } from '../java/inet.ts'
-import { isOn, type Member, memberId } from '../member.ts'
-import { advertisedHosts, hostKind, isEnsembleMember } from '../topology.ts'
-import { outliers } from './mismatches.ts'
-import { ensembleRule, filesRule, type Issue, memberRule, type Rule } from './rule.ts'
-
-/** The remedy for a missing myid. The file is in dataDir, so its absence usually means that the data is gone too. */
-export const MISSING_MYID =
-  'Check that the disk of dataDir is mounted. If the data is lost, see: zkops help replace-a-dead-disk. Otherwise write the id of this host, and no other, to dataDir/myid.'
-
-/** Replaces the wildcard in a member's own entry with the host that the other members use for it. */
-function withOwnHost(member: Member, hosts: ReadonlyMap<bigint, string>): Ensemble {
-  const servers = new Map(member.ensemble.servers)
-  for (const [id, server] of servers) {
-    const host = hosts.get(id)
-    // A null id is unknown, so any entry may be the member's own.
-    const mayBeOwnEntry = memberId(member) === null || memberId(member) === id
-    if (host === undefined || !mayBeOwnEntry) continue
-    const addresses = server.addresses.map((address) =>
-      hostKind(address.host) === 'wildcard' ? { ...address, host } : address,
-    )
-    servers.set(id, { ...server, addresses })
-  }
-  return { ...member.ensemble, servers }
-}
-
-/** Returns the entries without their client addresses, which may differ between the members' files. */
-const comparableEntries = (ensemble: Ensemble): readonly string[] =>
-  canonicalEntries(ensemble).map((entry) => entry.split(';')[0]!)
-
-/** The maximum number of differences that are listed individually. */
-const MAX_DIFFERENCES = 20
-
-function listDifferences(majorityList: Ensemble, ownList: Ensemble): readonly string[] {
-  const majorityEntries = new Set(comparableEntries(majorityList))
-  const ownEntries = new Set(comparableEntries(ownList))
-  const differences = [
-    ...[...majorityEntries].filter((line) => !ownEntries.has(line)).map((line) => `missing here: ${line}`),
-    ...[...ownEntries].filter((line) => !majorityEntries.has(line)).map((line) => `only here: ${line}`),
-  ]
-  if (differences.length <= MAX_DIFFERENCES) return differences
-  return [...differences.slice(0, MAX_DIFFERENCES), `and ${differences.length - MAX_DIFFERENCES} more`]
-}
-
-/** True if the two memberships can form quorums that have no member in common. */
-function haveDisjointQuorums(a: Ensemble, b: Ensemble): boolean {
-  const votersOfA = new Set(votersOf(a).map(({ id }) => id))
-  const votersOfB = new Set(votersOf(b).map(({ id }) => id))
-  if (votersOfA.size === 0 || votersOfB.size === 0) return false
-
-  // Each majority uses all voters that only its own list has, and takes the rest from the shared voters.
-  const sharedCount = [...votersOfA].filter((id) => votersOfB.has(id)).length
-  const sharedNeeded = (voterCount: number) => {
-    const majority = Math.floor(voterCount / 2) + 1
-    const exclusiveCount = voterCount - sharedCount
-    return Math.max(0, majority - exclusiveCount)
-  }
-  return sharedNeeded(votersOfA.size) + sharedNeeded(votersOfB.size) <= sharedCount
-}
+import { isOn, type Member } from '../member.ts'
+import { hostKind, isEnsembleMember } from '../topology.ts'
+import { duplicateMyidIssues, invalidMyidIssues } from './myid.ts'
+import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
+import { serverListMismatches } from './server-list-mismatches.ts'
 
 function isHostName(host: string): boolean {
   return ipv4(host) === undefined && ipv6(host) === undefined
-}
-
-function myidIssue(member: Member, message: string, evidence: Readonly<Record<string, unknown>>): Issue {
-  return { member, key: 'myid', message, evidence }
-}
-
-function* invalidMyidIssues(member: Member): Generator<Issue> {
-  const { myid, ensemble } = member
-  const ids = [...ensemble.servers.keys()].map(String)
-  if (myid.state === 'missing') {
-    // The file may exist on a host that could not be inspected, so its absence here is not reported.
-    if (myid.unchecked) return
-    yield { ...myidIssue(member, 'the myid file is missing', { ids }), remedy: MISSING_MYID }
-  } else if (myid.state === 'bad') {
-    const { text } = myid
-    yield myidIssue(member, `invalid myid ${JSON.stringify(text)}: expected only a number`, { text, ids })
-  } else if (!ensemble.servers.has(myid.id)) {
-    yield myidIssue(member, `the id ${myid.id} is not in the server list`, { id: String(myid.id), ids })
-  }
-}
-
-function* duplicateMyidIssues(members: readonly Member[]): Generator<Issue> {
-  for (const [id, [owner, ...duplicates]] of groupBy(members, (member) => memberId(member)?.toString())) {
-    for (const member of duplicates) {
-      yield myidIssue(member, `the id ${id} is already used by ${owner!.file}`, {
-        id,
-        files: [owner!.file, member.file],
-      })
-    }
-  }
 }
 
 export const SERVER_LIST_RULES: readonly Rule[] = [
@@ -150,24 +65,7 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     remedy:
       'If these files are in use, run zkops diagnose --collect first: a member that has led its own quorum has other data. Then make the lists identical, and apply them with zkops roll restart.',
     source: 'zkops help quorum; zkops help preflight',
-    *check({ members }) {
-      const hosts = advertisedHosts(members)
-      // An unreadable dynamic file has no settings. Another finding reports it, so its member is skipped here.
-      const readableMembers = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
-      const listText = (member: Member): string => comparableEntries(withOwnHost(member, hosts)).join('\n')
-      for (const [member, majorityMember] of outliers(readableMembers, listText)) {
-        const maySplitBrain = haveDisjointQuorums(majorityMember.ensemble, member.ensemble)
-        const differences = listDifferences(withOwnHost(majorityMember, hosts), withOwnHost(member, hosts))
-        const message = `the server list differs from that of ${majorityMember.file}: ${differences.join('; ')}`
-        const riskNote = maySplitBrain ? '; two leaders at once are possible' : ''
-        yield {
-          member,
-          message: `${message}${riskNote}`,
-          level: maySplitBrain ? 'ERROR' : 'HIGH',
-          evidence: { differences, disjointQuorums: maySplitBrain },
-        }
-      }
-    },
+    check: ({ members }) => serverListMismatches(members),
   }),
   memberRule({
     id: 'L-S10',

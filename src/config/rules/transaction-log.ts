@@ -1,13 +1,29 @@
 /* Lint rules about how transaction logs are synced, extended and rolled. */
 
-import { numberOf, settingOf } from '../member.ts'
+import { type Member, numberOf, settingOf } from '../member.ts'
 import { DEFAULT_PRE_ALLOC_KIB, DEFAULT_SNAP_COUNT, MIN_RETAINED_SNAPSHOTS } from '../profiles/space.ts'
+import type { Release } from '../release.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
 const MAX_FSYNC_THRESHOLD_MS = 1000
 const MIN_PRE_ALLOC_KIB = 1024
 const MIN_SNAP_COUNT = 10_000
 const MAX_SNAP_COUNT_ON_HDD = 1_000_000
+/** The number of snapshots, and of logs, that are assumed to be written before the next purge. */
+const UNPURGED_FILES = 2
+
+/** Estimates the bytes that the retained files and the unpurged ones need. */
+function neededSpace(
+  member: Member,
+  snapshotBytes: number,
+  release: Release,
+): { forSnapshots: number; forLogs: number } {
+  const logBytes = (numberOf(member, 'preAllocSize', release) ?? DEFAULT_PRE_ALLOC_KIB) * 1024
+  const retainCount = numberOf(member, 'autopurge.snapRetainCount', release) ?? 0
+  const fileCount = Math.max(MIN_RETAINED_SNAPSHOTS, retainCount) + UNPURGED_FILES
+  // The extra byte keeps the requirement above zero if there is no snapshot yet.
+  return { forSnapshots: fileCount * (snapshotBytes + 1), forLogs: fileCount * logBytes }
+}
 
 export const TRANSACTION_LOG_RULES: readonly Rule[] = [
   memberRule({
@@ -43,7 +59,7 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
         yield {
           setting,
           message: `only fsyncs of ${thresholdMs} ms or more are logged`,
-          evidence: { thresholdMs: thresholdMs },
+          evidence: { thresholdMs },
         }
       }
     },
@@ -66,7 +82,7 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
       yield {
         setting: settingOf(member, 'txnLogSizeLimitInKb'),
         message: `txnLogSizeLimitInKb=${limitKb} is less than twice preAllocSize=${preAllocKb}`,
-        evidence: { limitKb: limitKb, preAllocKb },
+        evidence: { limitKb, preAllocKb },
       }
     },
   }),
@@ -146,22 +162,13 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     *check(member, { release, facts }) {
       const dataDir = member.settings.get('dataDir')?.value
       const logDir = member.settings.get('dataLogDir')?.value ?? dataDir
-      const logBytes = (numberOf(member, 'preAllocSize', release) ?? DEFAULT_PRE_ALLOC_KIB) * 1024
       const snapshotBytes = facts.directories.get(dataDir ?? '')?.snapshotBytes ?? 0
-      const retainedSnapshots = Math.max(
-        MIN_RETAINED_SNAPSHOTS,
-        numberOf(member, 'autopurge.snapRetainCount', release) ?? 0,
-      )
-
-      // Allow for two more files of each kind before the next purge.
-      const fileCount = retainedSnapshots + 2
-      const neededBytesByDirectory = [
-        // The extra byte keeps the requirement above zero if there is no snapshot yet.
-        [dataDir, fileCount * (snapshotBytes + 1)],
-        [logDir, fileCount * logBytes],
-      ] as const
-
-      for (const [directory, neededBytes] of neededBytesByDirectory) {
+      const space = neededSpace(member, snapshotBytes, release)
+      const demands = [
+        { directory: dataDir, neededBytes: space.forSnapshots },
+        { directory: logDir, neededBytes: space.forLogs },
+      ]
+      for (const { directory, neededBytes } of demands) {
         const freeBytes = facts.directories.get(directory ?? '')?.freeBytes
         if (freeBytes == null || freeBytes >= neededBytes) continue
         yield {

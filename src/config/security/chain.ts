@@ -1,15 +1,15 @@
 /*
- * Decides whether Java's trust manager accepts a certificate chain (sun.security.validator.PKIXValidator). Each reason
- * continues "a certificate that". Revocation is not judged. Pure.
+ * Decides whether Java's trust manager accepts a certificate chain (sun.security.validator.PKIXValidator). Java needs a
+ * valid path from the leaf to a trusted certificate, the anchor. It uses the chain as sent if that is in order, and
+ * otherwise builds paths from it. Each reason completes the phrase "a certificate that". Revocation is not judged.
+ * Pure.
  */
 
 import type { X509Certificate } from 'node:crypto'
-import { EXTENSIONS } from '../../formats/keystore/extensions.ts'
-import { dateProblem, detailsOf, isSelfIssued, isSignedBy, issuerChain, namesIssuer, oneLine } from './certificate.ts'
-import { meetsConstraints } from './name-constraints.ts'
+import { dateProblem, oneLine } from './certificate.ts'
+import { isSelfIssued, isSignedBy, issuerChain, namesIssuer } from './issuers.ts'
+import { anchorProblems, type Certificates, dateProblems, pathProblems } from './path-problems.ts'
 import { asLikely, fails, type Problem, undecided } from './verdict.ts'
-
-type Certificates = readonly X509Certificate[]
 
 /**
  * `chain` starts with the leaf, and `anchors` are the certificates of the trust store. Without anchors, only the links
@@ -21,18 +21,37 @@ export function judgeChain(chain: Certificates, anchors: Certificates | null, no
   if (anchors.some(({ fingerprint256 }) => fingerprint256 === leaf.fingerprint256)) return []
 
   const sentPath = orderedPath(chain, anchors)
-  const buildsPath = sentPath === undefined
-  const paths = buildsPath ? builtPaths(chain) : [sentPath]
-  const judgePath = (path: Certificates, anchor: X509Certificate): readonly Problem[] => {
-    const problems = [...anchorProblems(anchor)]
-    if (buildsPath) problems.push(...builderProblems(anchor, now))
-    return [...problems, ...pathProblems(path), ...dateProblems(path, now)]
-  }
+  if (sentPath !== undefined) return judgeSentPath(sentPath, anchors, now)
+  return judgeBuiltPaths(chain, anchors, now)
+}
 
-  // One valid path is enough for Java, so the path with the mildest problems decides.
-  const problemsByPath = paths.flatMap((path) => anchorsOf(path, anchors).map((anchor) => judgePath(path, anchor)))
-  const [mildestProblems] = problemsByPath.sort((a, b) => weightOf(a) - weightOf(b))
-  return mildestProblems ?? [unknownIssuer(sentPath ?? issuerChain(chain), anchors)]
+function judgeSentPath(path: Certificates, anchors: Certificates, now: number): readonly Problem[] {
+  const outcomes = anchorsOf(path, anchors).map((anchor) => [
+    ...anchorProblems(anchor),
+    ...pathProblems(path),
+    ...dateProblems(path, now),
+  ])
+  return mildestOutcome(outcomes) ?? [unknownIssuer(path, anchors)]
+}
+
+function judgeBuiltPaths(chain: Certificates, anchors: Certificates, now: number): readonly Problem[] {
+  const outcomes: Problem[][] = []
+  for (const path of builtPaths(chain)) {
+    for (const anchor of anchorsOf(path, anchors)) {
+      outcomes.push([
+        ...anchorProblems(anchor),
+        ...builderProblems(anchor, now),
+        ...pathProblems(path),
+        ...dateProblems(path, now),
+      ])
+    }
+  }
+  return mildestOutcome(outcomes) ?? [unknownIssuer(issuerChain(chain), anchors)]
+}
+
+/** One valid path is enough for Java, so the path with the mildest problems decides. */
+function mildestOutcome(outcomes: readonly Problem[][]): readonly Problem[] | undefined {
+  return [...outcomes].sort((a, b) => weightOf(a) - weightOf(b))[0]
 }
 
 function anchorsOf(path: Certificates, anchors: Certificates): Certificates {
@@ -60,13 +79,16 @@ function judgeWithoutAnchor(chain: Certificates, now: number): readonly Problem[
 
 /** Java validates a chain as it is if its names lead to a trusted subject, and then tries no other path. */
 function orderedPath(chain: Certificates, anchors: Certificates): Certificates | undefined {
-  for (const [i, issuer] of chain.slice(1).entries()) {
-    if (!namesIssuer(chain[i]!, issuer)) return undefined
-    if (anchors.some((anchor) => namesIssuer(chain[i]!, anchor) && anchor.publicKey.equals(issuer.publicKey))) {
-      return chain.slice(0, i + 1)
-    }
+  const path = chain.slice(0, 1)
+  for (const issuer of chain.slice(1)) {
+    const top = path.at(-1)!
+    if (!namesIssuer(top, issuer)) return undefined
+    const isAnchor = anchors.some((anchor) => namesIssuer(top, anchor) && anchor.publicKey.equals(issuer.publicKey))
+    if (isAnchor) return path
+    path.push(issuer)
   }
-  return anchors.some((anchor) => namesIssuer(chain.at(-1)!, anchor)) ? chain : undefined
+  const endsBelowAnchor = anchors.some((anchor) => namesIssuer(path.at(-1)!, anchor))
+  return endsBelowAnchor ? path : undefined
 }
 
 /** Certificates that certify each other would give a number of paths that grows exponentially. */
@@ -84,8 +106,6 @@ function builtPaths(chain: Certificates): readonly Certificates[] {
   return paths
 }
 
-const REISSUE = 'Have the certificate issued again'
-
 function unknownIssuer(path: Certificates, anchors: Certificates): Problem {
   const last = path.at(-1)!
   const issuer = oneLine(last.issuer)
@@ -96,108 +116,10 @@ function unknownIssuer(path: Certificates, anchors: Certificates): Problem {
   return fails('untrusted', `cannot be verified: ${issuer} is not trusted${namesake}`, remedy)
 }
 
-const notAuthority = ({ subject }: X509Certificate): Problem =>
-  fails('chain', `was issued by ${oneLine(subject)}, which is not a CA certificate`, REISSUE)
-
-/** Java ignores the dates and constraints of a trust anchor. */
-function anchorProblems(anchor: X509Certificate): readonly Problem[] {
-  return anchor.ca || detailsOf(anchor)?.isVersion1 ? [] : [notAuthority(anchor)]
-}
-
 /** Java may not find an expired anchor if it has to build the path itself. */
 function builderProblems(anchor: X509Certificate, now: number): readonly Problem[] {
   const dateFault = dateProblem(anchor, now)
   if (dateFault === undefined) return []
   const why = `has a chain that is out of order, and a trusted CA that ${dateFault}, which zkops does not evaluate`
   return [undecided('chain', why, 'Store each certificate directly before its issuer, and remove all others')]
-}
-
-function dateProblems(path: Certificates, now: number): readonly Problem[] {
-  const [dateFault] = path.flatMap((certificate) => dateProblem(certificate, now) ?? [])
-  return dateFault === undefined ? [] : [fails('expired', dateFault)]
-}
-
-/** `path` starts with the leaf. With `mayEndInRoot`, a self-signed certificate at its end is taken for the anchor. */
-function pathProblems(path: Certificates, { mayEndInRoot = false } = {}): readonly Problem[] {
-  return path.flatMap((certificate, i) => {
-    const descendants = path.slice(0, i)
-    const isLeaf = i === 0
-    const linkProblems = isLeaf ? [] : signatureProblems(descendants.at(-1)!, certificate)
-    if (mayEndInRoot && isSelfIssued(certificate)) return [...linkProblems, ...anchorProblems(certificate)]
-    if (isLeaf) return [...contentProblems(certificate, 'has')]
-    const issuerProblems = contentProblems(certificate, `has an issuer, ${oneLine(certificate.subject)}, with`)
-    return [...linkProblems, ...issuerProblems, ...authorityProblems(certificate, descendants)]
-  })
-}
-
-function signatureProblems(certificate: X509Certificate, issuer: X509Certificate): readonly Problem[] {
-  if (isSignedBy(certificate, issuer)) return []
-  const name = oneLine(issuer.subject)
-  const why = `cannot be verified: the certificate of ${name} in its chain did not sign ${oneLine(certificate.subject)}`
-  return [fails('chain', why, `Replace the certificate of ${name} in the chain with that of the actual issuer`)]
-}
-
-const MD2_AND_MD5 = ['1.2.840.113549.1.1.2', '1.2.840.113549.1.1.4']
-export const MIN_RSA_BITS = 1024
-const POLICIES: readonly string[] = [
-  EXTENSIONS.certificatePolicies,
-  EXTENSIONS.policyMappings,
-  EXTENSIONS.policyConstraints,
-  EXTENSIONS.inhibitAnyPolicy,
-]
-/** The extensions that may be critical. */
-const SUPPORTED_EXTENSIONS: readonly string[] = [
-  ...POLICIES,
-  EXTENSIONS.keyUsage,
-  EXTENSIONS.subjectAltName,
-  EXTENSIONS.basicConstraints,
-  EXTENSIONS.nameConstraints,
-  EXTENSIONS.extendedKeyUsage,
-]
-
-function* contentProblems(certificate: X509Certificate, reasonPrefix: string): Generator<Problem> {
-  const details = detailsOf(certificate)
-  if (details === undefined) {
-    yield undecided('chain', `${reasonPrefix} an extension that zkops cannot decode`)
-    return
-  }
-  const { signatureAlgorithm, extensions } = details
-  if (MD2_AND_MD5.includes(signatureAlgorithm)) yield fails('chain', `${reasonPrefix} an MD2 or MD5 signature`, REISSUE)
-  const bits = certificate.publicKey.asymmetricKeyDetails?.modulusLength
-  if (bits !== undefined && bits < MIN_RSA_BITS) {
-    yield fails('chain', `${reasonPrefix} a key of only ${bits} bits`, REISSUE)
-  }
-  // The map tells for each extension whether it is marked as critical.
-  const criticalOids = [...extensions.keys()].filter((oid) => extensions.get(oid))
-  const unsupportedOid = criticalOids.find((oid) => !SUPPORTED_EXTENSIONS.includes(oid))
-  if (unsupportedOid !== undefined) {
-    yield fails(
-      'chain',
-      `${reasonPrefix} the critical extension ${unsupportedOid}, which Java rejects`,
-      `${REISSUE} without it`,
-    )
-  }
-  if (extensions.has(EXTENSIONS.policyConstraints) || criticalOids.includes(EXTENSIONS.certificatePolicies)) {
-    yield undecided('chain', `${reasonPrefix} policy constraints, which zkops does not evaluate`)
-  }
-}
-
-function* authorityProblems(authority: X509Certificate, descendants: Certificates): Generator<Problem> {
-  const name = oneLine(authority.subject)
-  if (!authority.ca) yield notAuthority(authority)
-  const { pathLength = Number.POSITIVE_INFINITY, nameConstraints } = detailsOf(authority) ?? {}
-  // A CA's certificate for its own new key does not count.
-  const countedCertificates = descendants.filter((certificate, i) => i === 0 || !isSelfIssued(certificate))
-  const [, ...intermediates] = countedCertificates
-  if (intermediates.length > pathLength) {
-    yield fails('chain', `has more intermediate CAs than ${name} allows (pathlen:${pathLength})`, REISSUE)
-  }
-  const answers = nameConstraints
-    ? countedCertificates.map((certificate) => meetsConstraints(certificate, nameConstraints))
-    : []
-  if (answers.includes('no')) {
-    yield fails('chain', `violates the name constraints of ${name}`, `${REISSUE} by a CA that may issue all its names`)
-  } else if (answers.includes('unknown')) {
-    yield undecided('chain', `is subject to name constraints of ${name} that zkops does not evaluate`)
-  }
 }

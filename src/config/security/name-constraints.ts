@@ -1,7 +1,8 @@
 /* Decides whether a CA may issue the names of a certificate (NameConstraintsExtension). Pure. */
 import type { X509Certificate } from 'node:crypto'
 import type { GeneralName, NameConstraints } from '../../formats/keystore/extensions.ts'
-import { addressOf, commonName, detailsOf } from './certificate.ts'
+import { detailsOf } from './certificate.ts'
+import { addressOf, commonName } from './certificate-names.ts'
 
 const lowerCaseText = ({ bytes }: GeneralName): string => Buffer.from(bytes).toString('latin1').toLowerCase()
 

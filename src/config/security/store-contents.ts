@@ -3,8 +3,9 @@
 import { quoted } from '../../support/shell-words.ts'
 import type { OpenedStore } from '../files/open-store.ts'
 import type { Setting } from '../member.ts'
-import { MIN_RSA_BITS } from './chain.ts'
-import type { ConfiguredStore, StoreEvidence } from './store.ts'
+import type { ConfiguredStore } from './configured-stores.ts'
+import { MIN_RSA_BITS } from './path-problems.ts'
+import type { StoreEvidence } from './store.ts'
 import { fails, type Problem, undecided, type Verdict, WORKS, worstOf } from './verdict.ts'
 
 type StoreUse = Pick<ConfiguredStore, 'name' | 'role'> & { readonly location: Pick<Setting, 'value'> }

@@ -1,29 +1,14 @@
 /* Decides whether a server can use a key store or trust store (X509Util, PemReader). Pure. */
 
 import type { X509Certificate } from 'node:crypto'
-import { groupBy } from '../../support/group.ts'
 import type { OpenedStore, StoreKind } from '../files/open-store.ts'
-import { type Member, type Setting, settingOf } from '../member.ts'
+import { type Member, settingOf } from '../member.ts'
 import { hasBehavior } from '../patch-releases.ts'
 import type { Release } from '../release.ts'
 import type { Side } from './certificate.ts'
+import { type ConfiguredStore, filesOfStore, type StorePrefix } from './configured-stores.ts'
 import { judgeContents } from './store-contents.ts'
 import { allOf, asLikely, fails, undecided, type Verdict, WORKS } from './verdict.ts'
-
-/** `ssl.` applies to client connections, and `ssl.quorum.` to quorum connections and the AdminServer. */
-export type StorePrefix = 'ssl.' | 'ssl.quorum.'
-
-export interface ConfiguredStore {
-  /** The common part of its keys, such as `ssl.quorum.keyStore`. */
-  readonly name: string
-  readonly prefix: StorePrefix
-  readonly role: 'keyStore' | 'trustStore'
-  /** The sides of a connection on which the member uses the store. */
-  readonly sides: readonly Side[]
-  readonly location: Setting
-  /** A quorum store that only the AdminServer uses. */
-  readonly isAdminOnly?: boolean
-}
 
 export interface StoreEvidence {
   readonly outcome: OpenedStore | { readonly state: 'missing' | 'password-file'; readonly why: string }
@@ -56,49 +41,10 @@ export function denials(paths: readonly string[], access: ReadAccess): readonly 
   })
 }
 
-/** The file of a store, and its password file if it has one. */
-export function filesOfStore(member: Member, { name, location }: ConfiguredStore): readonly string[] {
-  return [location.value, settingOf(member, `${name}.passwordPath`)?.value ?? ''].filter(Boolean)
-}
-
 export interface MemberStore extends ConfiguredStore, Pick<StoreEvidence, 'outcome'> {
   readonly verdict: Verdict
   /** The chain that a key store presents, or the certificates that a trust store trusts. Null if unknown. */
   readonly certificates: readonly X509Certificate[] | null
-}
-
-export function configuredStores(member: Member, release?: Release): readonly ConfiguredStore[] {
-  const storesOf = (prefix: StorePrefix, role: ConfiguredStore['role'], usedSides: readonly Side[]) => {
-    const sidesByName = groupBy(usedSides, (side) => storeName(member, { prefix, role }, side, release))
-    return [...sidesByName].flatMap(([name, sides]) => {
-      const location = settingOf(member, `${name}.location`)
-      return location?.value ? [{ name, prefix, role, sides, location }] : []
-    })
-  }
-  const roles = ['keyStore', 'trustStore'] as const
-  // The AdminServer may be the only user of the quorum stores.
-  const isAdminOnly =
-    settingOf(member, 'admin.forceHttps')?.value === 'true' && settingOf(member, 'sslQuorum')?.value !== 'true'
-  const quorumSides: readonly Side[] = isAdminOnly ? ['server'] : ['server', 'client']
-  const clientStores = roles.flatMap((role) => storesOf('ssl.', role, ['server']))
-  const quorumStores = roles.flatMap((role) => storesOf('ssl.quorum.', role, quorumSides))
-  return [...clientStores, ...quorumStores.map((store) => ({ ...store, isAdminOnly }))]
-}
-
-/** Since 3.10, a member can have a separate key store for outgoing connections, and trust store for incoming ones. */
-function storeName(
-  member: Member,
-  { prefix, role }: Pick<ConfiguredStore, 'prefix' | 'role'>,
-  side: Side,
-  release?: Release,
-): string {
-  const commonName = prefix + role
-  const isOldRelease = release !== undefined && release.minor < 10
-  const separableSide = role === 'keyStore' ? 'client' : 'server'
-  if (isOldRelease || side !== separableSide) return commonName
-
-  const separateName = `${prefix}${side}.${role}`
-  return settingOf(member, `${separateName}.location`)?.value ? separateName : commonName
 }
 
 /** `stores` have the same prefix. */

@@ -4,8 +4,10 @@ import type { X509Certificate } from 'node:crypto'
 import { type Member, UNSET_SERVER_ID } from '../member.ts'
 import type { Release } from '../release.ts'
 import type { Side } from './certificate.ts'
-import { BASIC_POLICY, type PeerHost, tlsPolicy, type Verifier } from './peer.ts'
-import { type MemberStore, type StorePrefix, storeFor } from './store.ts'
+import type { StorePrefix } from './configured-stores.ts'
+import type { PeerHost, Verifier } from './peer.ts'
+import { type MemberStore, storeFor } from './store.ts'
+import { BASIC_POLICY, tlsPolicy } from './tls-policy.ts'
 
 /** The TLS settings of zkops, which stand for those of the other clients. */
 export interface Caller {

@@ -1,6 +1,7 @@
 /* How the meaning of a member's settings changes between two releases, derived from the key table. Pure. */
 
 import type { Finding, FindingDetails } from '../../support/finding.ts'
+import { runsAdminServer } from '../admin-server.ts'
 import { isTrue } from '../java/values.ts'
 import { defaultOf, isReadBy, KEYS } from '../keys/table.ts'
 import type { KeySpec } from '../keys/types.ts'
@@ -8,7 +9,7 @@ import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
 import { purgeIntervalOf } from '../purge-interval.ts'
 import type { Release } from '../release.ts'
 import { fipsEffects } from '../security/fips.ts'
-import { hostKind, runsAdminServer } from '../topology.ts'
+import { hostKind } from '../topology.ts'
 import { upgradeFinding } from './findings.ts'
 
 /** Returns the value that a member sets for a key, in its file or by a flag. */

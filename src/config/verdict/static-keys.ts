@@ -35,7 +35,7 @@ export function readStatic(
 ): string | number | bigint | boolean {
   if (kind === 'int' || kind === 'port') return readInteger(key, value, release)
   if (kind === 'long') return parseInt64(value)
-  if (kind === 'boolean') return readBoolean(key, value, release)
+  if (kind === 'boolean') return release.minor < 7 ? readBooleanBefore37(key, value) : readStrictBoolean(key, value)
   if (kind === 'role') {
     const role = value.toLowerCase()
     if (role !== 'observer' && role !== 'participant') throw configError(`Unrecognised peertype: ${value}`)
@@ -61,18 +61,23 @@ export const EARLY_STRICT: Readonly<Record<string, string>> = {
   reconfigEnabled: 'reconfigEnabled flag',
 }
 
-/**
- * Since 3.7, every boolean must be true or false. Before that, only the keys in EARLY_STRICT are checked, and the other
- * keys read any value but true as false.
- */
-function readBoolean(key: string, value: string, release: Release): boolean {
-  const earlyStrictLabel = release.minor < 7 ? EARLY_STRICT[key] : undefined
-  if (release.minor < 7 && earlyStrictLabel === undefined) return isTrue(value)
-  // The check before 3.7 uses toLowerCase, which matches fewer strings than the later equalsIgnoreCase.
-  const matchesKeyword =
-    earlyStrictLabel === undefined ? equalsIgnoreCase : (a: string, b: string) => a.toLowerCase() === b
-  if (matchesKeyword(value, 'true')) return true
-  if (matchesKeyword(value, 'false')) return false
-  const label = earlyStrictLabel ?? key
-  throw configError(`Invalid option ${value} for ${label}. Choose 'true' or 'false.'`)
+/** Since 3.7, every boolean must be true or false. */
+function readStrictBoolean(key: string, value: string): boolean {
+  if (equalsIgnoreCase(value, 'true')) return true
+  if (equalsIgnoreCase(value, 'false')) return false
+  throw invalidBoolean(key, value)
+}
+
+/** Only the keys in EARLY_STRICT are checked. The other keys read any value but true as false. */
+function readBooleanBefore37(key: string, value: string): boolean {
+  const label = EARLY_STRICT[key]
+  if (label === undefined) return isTrue(value)
+  // These releases use toLowerCase, which matches fewer strings than equalsIgnoreCase.
+  if (value.toLowerCase() === 'true') return true
+  if (value.toLowerCase() === 'false') return false
+  throw invalidBoolean(label, value)
+}
+
+function invalidBoolean(label: string, value: string): Error {
+  return configError(`Invalid option ${value} for ${label}. Choose 'true' or 'false.'`)
 }

@@ -4,7 +4,9 @@ import { anySocketAddress, checkPort, inetAddress, type SocketAddress } from '..
 import { configError, illegalArgument, JavaError, javaPath, javaTrim } from '../java/values.ts'
 import { PROMETHEUS_PROVIDER } from '../prometheus.ts'
 import type { Release } from '../release.ts'
-import { isGrouping, type OldMembership, type Pairs } from './membership.ts'
+import { isGrouping } from './groups.ts'
+import type { Pairs } from './membership.ts'
+import type { OldMembership } from './old-membership.ts'
 import { consumedAs, readStatic } from './static-keys.ts'
 import type { ServerView } from './verdict.ts'
 
@@ -36,7 +38,7 @@ export function readStaticKeys(
   pairs: Pairs,
   view: ServerView,
   release: Release,
-  oldMembership: OldMembership | undefined,
+  oldMembership?: OldMembership,
 ): StaticKeys {
   const values = new Map<string, string | number | bigint | boolean>()
   const properties = new Map(view.flags)

@@ -3,25 +3,17 @@
  * QuorumPeerConfig.parse step by step. Other files and name lookups are accessed through ServerView.
  */
 
-import { attemptUnless } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { isProblem } from '../files/problem.ts'
-import { propertiesOrder } from '../java/hash-order.ts'
 import { type Resolved, socketAddress } from '../java/inet.ts'
-import { lastEntries, type PropertiesFile } from '../java/properties.ts'
-import { configError, illegalArgument, isTrue, JavaError, javaPath, parseInt64 } from '../java/values.ts'
+import type { PropertiesFile } from '../java/properties.ts'
+import { illegalArgument, isTrue, JavaError, javaPath } from '../java/values.ts'
 import { UNSET_SERVER_ID } from '../member.ts'
 import { lacksPrometheusPort, NO_PROMETHEUS_PORT } from '../prometheus.ts'
 import type { Release } from '../release.ts'
 import { checkOwnClientAddress, readMyId } from './identity.ts'
-import {
-  isHierarchical,
-  OldMembership,
-  type Pairs,
-  readMembership,
-  readVerifier,
-  requireQuorumLimits,
-} from './membership.ts'
+import { isHierarchical, type Pairs, readMembership, readVerifier, requireQuorumLimits } from './membership.ts'
+import { OldMembership } from './old-membership.ts'
+import { pairsInJavaOrder, readDynamicPairs, requireLoaded } from './read-pairs.ts'
 import type { LineContext } from './server-line.ts'
 import { checkSslScheme, checkStaticKeys, readStaticKeys, type StaticSettings, textValue } from './static-settings.ts'
 
@@ -66,75 +58,43 @@ function parseLikeServer(path: string, view: ServerView, release: Release): Stat
   const file = view.properties(path)
   if (file === 'missing' || file === 'hidden') throw illegalArgument(`${javaPath(path)} file is missing`)
   const pairs = pairsInJavaOrder(requireLoaded(file, path))
+  return release.minor === 4 ? parse34(pairs, view, release) : parseSince35(path, pairs, view, release)
+}
 
-  // 3.4 has no dynamic file, and collects its membership while it reads the other keys.
-  const oldMembership = release.minor === 4 ? new OldMembership() : undefined
-  const staticSettings = checkStaticKeys(readStaticKeys(pairs, view, release, oldMembership), view, release)
-  if (oldMembership !== undefined) {
-    oldMembership.check(staticSettings.values, (dataDir) => view.myid(dataDir))
-    return staticSettings
-  }
+/** 3.4 has no dynamic file, and collects its membership while it reads the other keys. */
+function parse34(pairs: Pairs, view: ServerView, release: Release): StaticSettings {
+  const membership = new OldMembership()
+  const settings = checkStaticKeys(readStaticKeys(pairs, view, release, membership), view, release)
+  membership.check(settings.values, (dataDir) => view.myid(dataDir))
+  return settings
+}
 
-  const dynamicFile = textValue(staticSettings.values, 'dynamicConfigFile')
+function parseSince35(path: string, pairs: Pairs, view: ServerView, release: Release): StaticSettings {
+  const settings = checkStaticKeys(readStaticKeys(pairs, view, release), view, release)
+  const dynamicFile = textValue(settings.values, 'dynamicConfigFile')
   if (dynamicFile === undefined) {
-    const isDistributed = setupQuorumConfig(pairs, 'static', staticSettings, view, release)
-    // With reconfig enabled, the server writes a backup of the static file.
-    if (isDistributed && staticSettings.values.get('reconfigEnabled') === true && !view.writable(path)) {
-      throw new JavaError('FileNotFoundException', `${javaPath(path)}.bak.tmp (Permission denied)`)
-    }
-    return staticSettings
+    const isDistributed = setupQuorumConfig(pairs, 'static', settings, view, release)
+    if (isDistributed) checkBackupWritable(path, settings, view)
+  } else {
+    setupQuorumConfig(readDynamicPairs(dynamicFile, view), 'dynamic', settings, view, release)
+    checkPendingMembership(path, settings, view, release)
   }
-
-  setupQuorumConfig(readDynamicPairs(dynamicFile, view), 'dynamic', staticSettings, view, release)
-
-  // The server also parses the pending membership of an unfinished reconfiguration, if that file can be read.
-  const nextFile = view.properties(`${path}.dynamic.next`)
-  if (isProblem(nextFile)) return staticSettings
-  const nextPairs = pairsInJavaOrder(requireLoaded(nextFile, path))
-  readVerifier(nextPairs, isHierarchical(nextPairs), lineContext(staticSettings, view, release))
-  return staticSettings
+  return settings
 }
 
-const PROBLEM_MESSAGES: Readonly<Record<Problem, string>> = {
-  missing: 'No such file or directory',
-  hidden: 'Permission denied',
-  directory: 'Is a directory',
-  denied: 'Permission denied',
-  special: 'Not a regular file',
-}
-
-function requireLoaded(file: PropertiesFile | Problem, path: string): PropertiesFile {
-  if (isProblem(file)) {
-    throw new JavaError('FileNotFoundException', `${javaPath(path)} (${PROBLEM_MESSAGES[file]})`)
+/** With reconfig enabled, the server writes a backup of the static file. */
+function checkBackupWritable(path: string, { values }: StaticSettings, view: ServerView): void {
+  if (values.get('reconfigEnabled') === true && !view.writable(path)) {
+    throw new JavaError('FileNotFoundException', `${javaPath(path)}.bak.tmp (Permission denied)`)
   }
-  if (file.error !== null) throw illegalArgument(file.error.message)
-  return file
 }
 
-const PAIRS_CACHE = new WeakMap<PropertiesFile, Pairs>()
-
-/** Returns the entries in Java's iteration order. The result is cached, because it is the same for every release. */
-function pairsInJavaOrder(file: PropertiesFile): Pairs {
-  return getOrInsert(PAIRS_CACHE, file, () => {
-    const entries = lastEntries(file)
-    return propertiesOrder(entries.keys()).map((key) => [key, entries.get(key)!.value] as const)
-  })
-}
-
-function readDynamicPairs(path: string, view: ServerView): Pairs {
-  const file = requireLoaded(view.properties(path), path)
-  const entries = lastEntries(file)
-  if (entries.has('version')) throw configError("dynamic file shouldn't have version inside")
-  const pairs = pairsInJavaOrder(file)
-  const version = versionOfName(path)
-  return version === null ? pairs : [...pairs, ['version', version]]
-}
-
-/** Returns the hexadecimal version suffix of a dynamic file's name as the server would write it, or null. */
-export function versionOfName(path: string): string | null {
-  const text = path.slice(path.lastIndexOf('.') + 1)
-  if (!path.includes('.') || !/^[+-]?[0-9a-fA-F]+$/.test(text)) return null
-  return attemptUnless(JavaError, () => BigInt.asUintN(64, parseInt64(text, 16)).toString(16)) ?? null
+/** The server also parses the membership of an unfinished reconfiguration, if that file can be read. */
+function checkPendingMembership(path: string, settings: StaticSettings, view: ServerView, release: Release): void {
+  const file = view.properties(`${path}.dynamic.next`)
+  if (isProblem(file)) return
+  const pairs = pairsInJavaOrder(requireLoaded(file, path))
+  readVerifier(pairs, isHierarchical(pairs), lineContext(settings, view, release))
 }
 
 function lineContext({ properties }: StaticSettings, view: ServerView, release: Release): LineContext {

@@ -2,8 +2,9 @@
 
 import { isOn, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
-import { jaasPath } from '../../config/security/login.ts'
-import { configuredStores, denials, filesOfStore, MAKE_READABLE, type ReadAccess } from '../../config/security/store.ts'
+import { configuredStores, filesOfStore } from '../../config/security/configured-stores.ts'
+import { jaasPath } from '../../config/security/login-section.ts'
+import { denials, MAKE_READABLE, type ReadAccess } from '../../config/security/store.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { Survey } from '../survey/model.ts'
 import { checkItem, no, type Outcome, passIfExamined } from './answer.ts'

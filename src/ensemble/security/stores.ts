@@ -8,12 +8,9 @@ import {
   type ConfiguredStore,
   configuredStores,
   filesOfStore,
-  judgeStore,
-  type MemberStore,
-  type ReadAccess,
-  type StoreEvidence,
   type StorePrefix,
-} from '../../config/security/store.ts'
+} from '../../config/security/configured-stores.ts'
+import { judgeStore, type MemberStore, type ReadAccess, type StoreEvidence } from '../../config/security/store.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { packagedScript } from '../../net/remote/script.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'

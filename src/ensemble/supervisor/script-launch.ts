@@ -1,6 +1,6 @@
 /* Finds the account and the environment with which a server's launcher was called. */
 import { posix } from 'node:path'
-import { mustAgree } from '../../config/rules/mismatches.ts'
+import { mustAgree } from '../../config/rules/shared-keys.ts'
 import { attempt } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { Launcher } from '../installation/model.ts'

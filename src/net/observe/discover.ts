@@ -1,7 +1,8 @@
 /* Finds and queries the members that the membership lists but the user did not name. */
 
 import type { ServerLine } from '../../config/ensemble.ts'
-import { hostKind, numberedHost } from '../../config/topology.ts'
+import { hostKind } from '../../config/topology.ts'
+import { numberedHost } from '../../config/wildcard-hosts.ts'
 import { groupBy } from '../../support/group.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { warn } from '../../support/warn.ts'

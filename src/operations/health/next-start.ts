@@ -2,7 +2,7 @@
 
 import { isOn, settingOf } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease } from '../../config/release.ts'
-import { jaasPath } from '../../config/security/login.ts'
+import { jaasPath } from '../../config/security/login-section.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { memberKey, type Overview, votingMembers } from '../../ensemble/overview.ts'

@@ -3,7 +3,7 @@
  * that cannot write its dynamic file only logs an error, and would start with the old membership.
  */
 
-import { versionOfName } from '../../config/verdict/verdict.ts'
+import { versionOfName } from '../../config/verdict/read-pairs.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'

@@ -1,4 +1,4 @@
-import { MISSING_MYID } from '../../config/rules/server-list.ts'
+import { MISSING_MYID } from '../../config/rules/myid.ts'
 import { type Advice, refine } from './advice.ts'
 
 export const START_ADVICE: readonly Advice[] = refine(

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
-import { matchesHost } from '../../../src/config/security/certificate.ts'
+import { matchesHost } from '../../../src/config/security/certificate-names.ts'
 import { readDetails } from '../../../src/formats/keystore/extensions.ts'
 import { authority, CHAIN_CASES, Issuer, JUDGED_AT, leaf, ROOT_CA } from '../../helpers/certificates/chains.ts'
 import { judgedChain } from '../../helpers/models/security/judged.ts'

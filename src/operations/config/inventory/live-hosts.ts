@@ -1,6 +1,7 @@
 /* Resolves the wildcard host that a running member may report for itself, from the other members' server lists. */
 
-import { hostKind, wildcardEntries, withPeerHosts } from '../../../config/topology.ts'
+import { hostKind } from '../../../config/topology.ts'
+import { wildcardEntries, withPeerHosts } from '../../../config/wildcard-hosts.ts'
 import { accessOf } from '../../../ensemble/access.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import type { RunningConfig } from '../../../ensemble/running-config.ts'

@@ -1,5 +1,6 @@
 /* Reads the membership and settings that a joiner must match from the running members. */
 
+import { isAdminOptIn } from '../../../config/admin-server.ts'
 import type { Ensemble } from '../../../config/ensemble.ts'
 import { loadMember } from '../../../config/files/load.ts'
 import { formatEntry } from '../../../config/java/properties.ts'
@@ -7,7 +8,6 @@ import { joinerFinding } from '../../../config/joiner/findings.ts'
 import type { LiveSetting } from '../../../config/joiner/refuse.ts'
 import type { Member, Setting } from '../../../config/member.ts'
 import { releaseOf } from '../../../config/release.ts'
-import { isAdminOptIn } from '../../../config/topology.ts'
 import { findTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../../ensemble/member-command.ts'
 import { type RunningConfig, runningConfig } from '../../../ensemble/running-config.ts'

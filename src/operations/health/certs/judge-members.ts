@@ -4,15 +4,10 @@
  */
 
 import { DEFAULT_RELEASE_LINE, newestOf, releaseOf } from '../../../config/release.ts'
-import {
-  matchesHost,
-  missingUsage,
-  mistypedText,
-  namesOf,
-  oneLine,
-  type Side,
-} from '../../../config/security/certificate.ts'
-import { BASIC_POLICY, judgePeer, type Verifier } from '../../../config/security/peer.ts'
+import { missingUsage, oneLine, type Side } from '../../../config/security/certificate.ts'
+import { matchesHost, mistypedText, namesOf } from '../../../config/security/certificate-names.ts'
+import { judgePeer, type Verifier } from '../../../config/security/peer.ts'
+import { BASIC_POLICY } from '../../../config/security/tls-policy.ts'
 import { type Problem, withFlags } from '../../../config/security/verdict.ts'
 import {
   callerVerifier,

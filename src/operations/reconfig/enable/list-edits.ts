@@ -9,7 +9,7 @@ import { DYNAMIC_FILE } from '../../../config/file-membership.ts'
 import { DEFAULT_PORTS, type InventoryServer } from '../../../config/inventory/inventory.ts'
 import { hasBehavior } from '../../../config/patch-releases.ts'
 import { releaseOf } from '../../../config/release.ts'
-import { wildcardEntries, withPeerHosts } from '../../../config/topology.ts'
+import { wildcardEntries, withPeerHosts } from '../../../config/wildcard-hosts.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import type { MemberSurvey, Survey } from './survey.ts'
 
