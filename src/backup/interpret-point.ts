@@ -1,6 +1,6 @@
 /* Uses the stored history to decide what an ambiguous zxid or time on the command line means. */
 
-import { disambiguate, type ResolvedPointInTime } from '../datadir/read/find-point-in-time.ts'
+import { disambiguate, type ResolvedPointInTime } from '../datadir/read/disambiguate.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
 import type { Catalog } from './catalog.ts'

@@ -3,7 +3,7 @@
  * staging directory that no server reads (staging.ts), synced, and then renamed.
  */
 
-import { type Stats, statSync } from 'node:fs'
+import type { Stats } from 'node:fs'
 import { type FileHandle, lchown, mkdir, open, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { confirmedRename, confirmWritten } from '../io/confirm.ts'
@@ -11,7 +11,7 @@ import { writeFully } from '../io/pieces.ts'
 import { backgroundSyncs, syncDirectory } from '../io/replace-file.ts'
 import { isKind, systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
 import { warn } from '../support/warn.ts'
-import { rootOf } from './data-files.ts'
+import { type Access, inheritedOwner, searchBitsToMask } from './output-access.ts'
 import { abandonedStaging, discardStaging, foreignEntries, moveUp, newStagingPath } from './staging.ts'
 import { obstacle, resolveRealPath } from './target-checks.ts'
 
@@ -37,37 +37,6 @@ const SYNC_EVERY_BYTES = 32 << 20
 
 /** The maximum number of files that are synced concurrently. */
 const MAX_SYNCING = 4
-
-/** The modes of new files and directories, before the umask. */
-interface Access {
-  readonly file: number
-  readonly directory: number
-}
-
-/** Returns modes under which a user can read the result only if they can read all of its sources. */
-export function accessOf(files: readonly string[]): Access {
-  const sources = files.filter((file) => file !== '')
-  if (sources.length === 0) return { file: 0o600, directory: 0o700 }
-  const statOf = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false })
-  const commonMode = (paths: readonly string[], mode: number): number =>
-    paths.reduce((bits, path) => bits & (statOf(path)?.mode ?? 0), mode)
-  // Servers write world-readable files and rely on the mode of dataDir, so that mode counts as well.
-  const directories = [...new Set(sources.map((file) => dirname(file)))].flatMap((dirPath) => [
-    dirPath,
-    rootOf(dirPath),
-  ])
-  return { file: commonMode(sources, 0o666) | 0o600, directory: commonMode(directories, 0o777) | 0o700 }
-}
-
-/**
- * When root writes into another user's directory, the new files must belong to that user. Returns that owner, or
- * undefined if the files need no change of owner.
- */
-export function inheritedOwner(directory: string): Pick<Stats, 'uid' | 'gid'> | undefined {
-  if (process.geteuid?.() !== 0) return undefined
-  const stats = statSync(directory, { throwIfNoEntry: false })
-  return stats?.uid === 0 ? undefined : stats
-}
 
 /** Throws `refused.*` if the directory may no longer be created, and `stopped.*` if it cannot be written. */
 export async function newDirectory(directory: string, access?: Access): Promise<NewDirectory> {
@@ -163,11 +132,6 @@ class StagedDirectory implements NewDirectory {
   private warnOfOwner(): void {
     warn(`cannot give the files in ${this.directory} to its owner, uid ${this.owner?.uid}.`)
   }
-}
-
-/** Widens each search bit of a directory's mode to rwx: 0o750 becomes 0o770. */
-function searchBitsToMask(directoryMode: number): number {
-  return (directoryMode & 0o111) * 0o7
 }
 
 async function createStaging(staging: string, target: string, access: Access | undefined): Promise<void> {

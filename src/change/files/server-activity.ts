@@ -6,7 +6,7 @@
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { namedConfig } from '../../datadir/resolve/layout.ts'
+import { namedConfig } from '../../datadir/resolve/arguments.ts'
 import { CONFIGS_NEARBY, clientPorts, isAnotherServer } from '../../datadir/running-server.ts'
 import { listeningSockets } from '../../datadir/server-process.ts'
 import { attempt } from '../../support/errors.ts'

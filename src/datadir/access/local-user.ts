@@ -7,8 +7,9 @@ import { localServers } from '../installation/processes.ts'
 import type { ServerListing, Service } from '../installation/record.ts'
 import { configuredPaths } from '../resolve/configs.ts'
 import { isSamePath } from '../resolve/stores.ts'
+import { accountFromId, credentialsOf } from './parse-credentials.ts'
 import type { Account } from './permissions.ts'
-import { accountFromId, credentialsOf, type UserEvidence } from './server-user.ts'
+import type { UserEvidence } from './server-user.ts'
 import { toolOutput } from './tool-output.ts'
 
 /** `userFlag` is a name or uid. Throws `usage` for an unknown name. */

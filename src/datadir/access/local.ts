@@ -1,32 +1,23 @@
 /* Describes data directories on this machine as the server's user sees them. */
 
-import { accessSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { nearestExisting } from '../../config/files/devices.ts'
 import type { Release } from '../../config/release.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { isReadOnly, isReadOnlyView, mountOf } from '../../io/mounts.ts'
-import { ignoreKinds, systemErrorCode } from '../../support/errors.ts'
-import { fileSystemOf } from '../../support/free-space.ts'
+import { ignoreKinds } from '../../support/errors.ts'
 import { noProgress } from '../../support/progress.ts'
 import { rootOf } from '../data-files.ts'
 import { statOf } from '../resolve/stores.ts'
 import { listDirectory } from '../startup/listing.ts'
 import { reachOf } from '../startup/reach.ts'
 import type { Role } from '../startup/settings.ts'
+import { hasAcl, inodeOf, isGranted, readDiskSpace } from './local-files.ts'
 import { localUserEvidence } from './local-user.ts'
-import {
-  type AccessVerdict,
-  type DataDirectory,
-  type DataFile,
-  type DiskSpace,
-  filesOf,
-  judgeStart,
-} from './obstacles.ts'
+import { type AccessVerdict, judgeStart } from './obstacles.ts'
 import { type FileSystemView, type Inode, type Permission, permissionOf, READ, SEARCH, WRITE } from './permissions.ts'
 import { type ServerUser, serverUserOf } from './server-user.ts'
-import { reservedBytesFor } from './space.ts'
-import { toolOutput } from './tool-output.ts'
+import { type DataDirectory, type DataFile, filesOf } from './start-evidence.ts'
 
 export interface LocalOptions {
   /** The two version-2 directories, which need not exist. */
@@ -47,12 +38,8 @@ export interface LocalAccess {
   permission(path: string, rights: number): Permission
 }
 
-const GROUP_WRITE = 0o020
-const ACL_MARK_COLUMN = 'drwxrwxrwx'.length
 /** Stands in for the ancestors of a copy, whose permissions do not apply to the server. */
 const OPEN_DIRECTORY: Inode = { uid: 0, gid: 0, mode: 0o755, hasAcl: false }
-/** The magic numbers of SquashFS, ISO 9660 and EROFS. An image has no free space, whatever disk it was copied from. */
-const IMAGE_TYPES: ReadonlySet<number> = new Set([0x73717368, 0x9660, 0xe0f5e1e2])
 
 /** Determines the server's user, and that user's access to both directories. Throws `usage` for an unknown user. */
 export function localAccess(options: LocalOptions): LocalAccess {
@@ -158,50 +145,5 @@ function lazyDataFile(directory: string, name: string, permission: LocalAccess['
     get writable() {
       return permission(path, WRITE)
     },
-  }
-}
-
-function inodeOf(path: string): Inode | undefined {
-  const stat = statOf(path)
-  return stat === undefined ? undefined : { uid: stat.uid, gid: stat.gid, mode: stat.mode & 0o7777, hasAcl: undefined }
-}
-
-/**
- * Runs ls to detect an ACL, because Node cannot read ACLs. An ACL that grants write access makes a directory look
- * group-writable, and not every ls marks ACLs, so the answer for such a directory is undefined (unknown).
- */
-function hasAcl(path: string): boolean | undefined {
-  const stat = statOf(path)
-  const directory = stat?.isDirectory() ? stat : statOf(dirname(path))
-  if ((directory?.mode ?? 0) & GROUP_WRITE) return undefined
-  return toolOutput('ls', ['-ldnL', '--', path])?.startsWith('+', ACL_MARK_COLUMN)
-}
-
-/** Whether the user who runs zkops has these rights. Undefined if something other than permissions is in the way. */
-export function isGranted(path: string, rights: number): boolean | undefined {
-  try {
-    accessSync(path, rights)
-    return true
-  } catch (error) {
-    return ['EACCES', 'EPERM'].includes(systemErrorCode(error) ?? '') ? false : undefined
-  }
-}
-
-/** Returns undefined if the file system cannot be queried, reports no size, or is an image. */
-function readDiskSpace(path: string, user: Pick<ServerUser, 'uid'> | undefined): DiskSpace | undefined {
-  try {
-    const figures = fileSystemOf(path)
-    const { type, blocks, freeBytes, files, ffree } = figures
-    if (blocks === 0 || IMAGE_TYPES.has(type)) return undefined
-    return {
-      device: statOf(path)?.dev,
-      freeBytes,
-      reservedBytes: reservedBytesFor(user?.uid, figures),
-      // A file system that allocates inodes on demand reports a total of 0.
-      freeInodes: files > 0 ? ffree : undefined,
-    }
-  } catch (error) {
-    if (systemErrorCode(error) === undefined) throw error
-    return undefined
   }
 }

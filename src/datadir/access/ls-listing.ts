@@ -1,7 +1,8 @@
 /* Describes data directories from the output of "ls -l", which is all that a bundle of zkops 0.3 has of them. Pure. */
-import type { DataDirectory, DataFile } from './obstacles.ts'
+
 import { type FileSystemView, type Inode, type Permission, permissionOf, READ, SEARCH, WRITE } from './permissions.ts'
 import { type ServerUser, serverUserOf } from './server-user.ts'
+import type { DataDirectory, DataFile } from './start-evidence.ts'
 
 export interface ListedDirectories {
   readonly user: ServerUser | undefined
@@ -41,20 +42,11 @@ class OwnerIds {
   }
 }
 
-export function parseListing(listing: string, { directories = [], disks }: HostFacts): ListedDirectories {
+export function parseListing(listing: string, host: HostFacts): ListedDirectories {
   const ids = new OwnerIds()
-  const inodes = parseInodes(listing, ids)
-  const rootsWithStore = [...inodes.keys()]
-    .filter((path) => path.endsWith(STORE_SUFFIX))
-    .map((path) => path.slice(0, -STORE_SUFFIX.length))
-  const roots = [
-    ...new Set([...directories.map(({ path }) => path), ...disks.map((disk) => disk.directory), ...rootsWithStore]),
-  ]
-  for (const { path, owner } of directories) {
-    if (owner !== null && owner !== 'UNKNOWN') {
-      inodes.set(path, { uid: ids.idOf(owner), gid: ids.idOf(owner), mode: 0o755, hasAcl: false, bytes: 0 })
-    }
-  }
+  const listedInodes = parseInodes(listing, ids)
+  const roots = findRoots(host, [...listedInodes.keys()])
+  const inodes = new Map([...listedInodes, ...rootInodes(host, ids)])
 
   const view: FileSystemView = {
     inodeOf: (path) => inodes.get(path),
@@ -64,14 +56,40 @@ export function parseListing(listing: string, { directories = [], disks }: HostF
   const owner = serverUserOf({ directories: roots, inodeOf: view.inodeOf })
   const user = owner === undefined ? undefined : { ...owner, name: ids.nameOf(owner.uid) }
   const permission: PermissionCheck = (path, rights) => permissionOf(user, view, path, rights)
-  const [dataDir, dataLogDir = dataDir] = roots.map((root): DataDirectory => {
-    const path = `${root}${STORE_SUFFIX}`
-    const dataFiles = filesIn(path, inodes, permission)
-    const freeBytes = disks.find(({ directory }) => directory === root)?.freeBytes
-    const disk = freeBytes === undefined ? undefined : { freeBytes, freeInodes: undefined }
-    return { path: root, store: { path, writable: permission(path, WRITE | SEARCH) }, dataFiles, disk }
-  })
+
+  const [dataDir, dataLogDir = dataDir] = roots.map((root) => describeRoot(root, host, inodes, permission))
   return { user, dataDir, dataLogDir }
+}
+
+/** The roots are the directories that contain a version-2: dataDir, and then dataLogDir if it is separate. */
+function findRoots({ directories = [], disks }: HostFacts, listedPaths: readonly string[]): readonly string[] {
+  const reportedRoots = [...directories.map(({ path }) => path), ...disks.map(({ directory }) => directory)]
+  const stores = listedPaths.filter((path) => path.endsWith(STORE_SUFFIX))
+  const listedRoots = stores.map((path) => path.slice(0, -STORE_SUFFIX.length))
+  return [...new Set([...reportedRoots, ...listedRoots])]
+}
+
+/** The host reports only the owner of a root, so its group and mode are assumed. */
+function rootInodes({ directories = [] }: HostFacts, ids: OwnerIds): ReadonlyMap<string, ListedInode> {
+  const inodes = new Map<string, ListedInode>()
+  for (const { path, owner } of directories) {
+    if (owner === null || owner === 'UNKNOWN') continue
+    inodes.set(path, { uid: ids.idOf(owner), gid: ids.idOf(owner), mode: 0o755, hasAcl: false, bytes: 0 })
+  }
+  return inodes
+}
+
+function describeRoot(
+  root: string,
+  { disks }: HostFacts,
+  inodes: ReadonlyMap<string, ListedInode>,
+  permission: PermissionCheck,
+): DataDirectory {
+  const path = `${root}${STORE_SUFFIX}`
+  const dataFiles = filesIn(path, inodes, permission)
+  const freeBytes = disks.find(({ directory }) => directory === root)?.freeBytes
+  const disk = freeBytes === undefined ? undefined : { freeBytes, freeInodes: undefined }
+  return { path: root, store: { path, writable: permission(path, WRITE | SEARCH) }, dataFiles, disk }
 }
 
 function filesIn(directory: string, inodes: ReadonlyMap<string, ListedInode>, permission: PermissionCheck): DataFile[] {

@@ -5,63 +5,21 @@
  * A start creates version-2 and writes a snapshot of its last zxid, over any file of that name. A member replaces its
  * epoch files through temporary files. The first transaction opens a log that is named after the next zxid.
  */
+
 import { posix } from 'node:path'
 import { hasBehavior } from '../../config/patch-releases.ts'
-import { isSince, type Release } from '../../config/release.ts'
-import { makeLogName, zxidFromName } from '../names.ts'
-import type { Role } from '../startup/settings.ts'
+import { makeLogName } from '../names.ts'
 import type { Denial, Permission } from './permissions.ts'
-
-export interface DiskSpace {
-  /** Equal for the directories of one file system, if known. */
-  readonly device?: number | undefined
-  /** The space that every user may use. */
-  readonly freeBytes: number
-  /** The further space that the server may use because it runs as root. */
-  readonly reservedBytes?: number | undefined
-  /** Undefined if the file system has no limit. */
-  readonly freeInodes: number | undefined
-}
-
-export interface DataFile {
-  readonly name: string
-  readonly bytes: number
-  readonly modifiedMs: number
-  /** Its owner, if a survey has read it. */
-  readonly uid?: number | undefined
-  readonly readable: Permission
-  readonly writable: Permission
-}
-
-/** A dataDir or dataLogDir, as the server's user sees it. */
-export interface DataDirectory {
-  readonly path: string
-  /** Its version-2. If that is missing, `writable` says whether the server can create it. */
-  readonly store: {
-    readonly path: string
-    readonly isMissing?: boolean
-    readonly writable: Permission
-    readonly listable?: Permission
-  }
-  /** The files in version-2, or undefined if they cannot be listed. */
-  readonly dataFiles: readonly DataFile[] | undefined
-  readonly disk: DiskSpace | undefined
-  /** It was judged as writable through a read-only bind mount, which the server is not known to use. */
-  readonly isReadOnlyView?: boolean | undefined
-}
-
-export interface StartEvidence {
-  readonly release: Release
-  readonly role: Role
-  readonly snapshots: DataDirectory
-  readonly logs: DataDirectory
-  /** The zxid that the start reaches, if known. */
-  readonly lastZxid?: bigint | undefined
-  /** The zxid of the snapshot to which the start falls back because newer ones do not load, if known. */
-  readonly snapshotZxid?: bigint | undefined
-  /** The size of the snapshot that the start writes (default: that of the recent snapshots). */
-  readonly snapshotBytes?: number | undefined
-}
+import { spaceObstacles } from './space-obstacles.ts'
+import {
+  type DataDirectory,
+  type DataFile,
+  distinctDirectories,
+  filesOf,
+  rewrittenSnapshot,
+  type StartEvidence,
+  snapshotEffect,
+} from './start-evidence.ts'
 
 export interface Obstacle {
   readonly code: 'data.missing' | 'data.not-writable' | 'data.unlistable' | 'data.unreadable' | 'data.disk-full'
@@ -82,11 +40,6 @@ export interface AccessVerdict {
   readonly unknowns: readonly { readonly path: string; readonly fact: 'permission' | 'files' | 'space' }[]
 }
 
-/** A disk with less space stops the server soon, even if it starts. */
-const FULL_DISK_BYTES = 1 << 20
-/** The space for the epoch files and the first records of a log, whose preallocation is sparse. */
-const LOG_BYTES = 32 * 1024
-const BLOCK_BYTES = 4096
 const EPOCH_FILES = ['acceptedEpoch', 'currentEpoch']
 
 /** An access that a start needs, with the obstacle that results if it is denied. */
@@ -135,32 +88,39 @@ function fileNamed({ dataFiles }: DataDirectory, name: string): DataFile | undef
 }
 
 /** A server skips the snapshots that it cannot open, and replays from the last log that starts before the loaded one. */
-export function judgeReads({ role, snapshots, logs, snapshotZxid }: StartEvidence): AccessVerdict {
-  const directories = distinctDirectories([logs, snapshots])
-  const needs = directories.flatMap(listNeeds)
+export function judgeReads(evidence: StartEvidence): AccessVerdict {
+  const directories = distinctDirectories([evidence.logs, evidence.snapshots])
+  return verdictOf([...directories.flatMap(listNeeds), ...fileReadNeeds(evidence)], directories)
+}
 
-  const candidates = filesOf(snapshots, 'snapshot')
-  const loadedSnapshot = candidates.find(
-    ({ file, zxid }) => (snapshotZxid === undefined || zxid <= snapshotZxid) && file.readable.answer !== 'no',
-  )
-  // The server tries each snapshot down to the one that loads. Skipping one is only a risk if an older one loads.
-  for (const candidate of candidates) {
-    const hasFallback = loadedSnapshot !== undefined && candidate !== loadedSnapshot
-    needs.push(readNeed(snapshots, candidate.file, hasFallback ? 'risk' : 'refuses'))
-    if (candidate === loadedSnapshot) break
-  }
-
+function fileReadNeeds(evidence: StartEvidence): readonly Need[] {
+  const { role, snapshots, logs } = evidence
   // Without a list of the snapshots, the files that the start reads are unknown.
-  if (snapshots.dataFiles === undefined) return verdictOf(needs, directories)
+  if (snapshots.dataFiles === undefined) return []
 
-  const startSnapshot = loadedSnapshot ?? candidates[0]
-  for (const file of replayedLogs(logs, startSnapshot?.zxid ?? 0n)) needs.push(readNeed(logs, file, 'refuses'))
+  const { snapshotNeeds, startZxid } = snapshotReads(evidence)
+  const logNeeds = replayedLogs(logs, startZxid).map((file) => readNeed(logs, file, 'refuses'))
 
   // An unreadable epoch file is only a risk, because a member writes it again with the epoch of its data.
   const epochNames = role === 'quorum' ? [...EPOCH_FILES, 'currentEpoch.tmp'] : []
   const epochFiles = snapshots.dataFiles.filter(({ name }) => epochNames.includes(name))
-  needs.push(...epochFiles.map((file) => readNeed(snapshots, file, 'risk')))
-  return verdictOf(needs, directories)
+  return [...snapshotNeeds, ...logNeeds, ...epochFiles.map((file) => readNeed(snapshots, file, 'risk'))]
+}
+
+/** The server tries each snapshot down to the one that loads. Skipping one is only a risk if an older one loads. */
+function snapshotReads({ snapshots, snapshotZxid }: StartEvidence): { snapshotNeeds: Need[]; startZxid: bigint } {
+  const candidates = filesOf(snapshots, 'snapshot')
+  const loaded = candidates.find(
+    ({ file, zxid }) => (snapshotZxid === undefined || zxid <= snapshotZxid) && file.readable.answer !== 'no',
+  )
+  if (loaded === undefined) {
+    const snapshotNeeds = candidates.map(({ file }) => readNeed(snapshots, file, 'refuses'))
+    return { snapshotNeeds, startZxid: candidates[0]?.zxid ?? 0n }
+  }
+
+  const skipped = candidates.slice(0, candidates.indexOf(loaded))
+  const skippedNeeds = skipped.map(({ file }) => readNeed(snapshots, file, 'risk'))
+  return { snapshotNeeds: [...skippedNeeds, readNeed(snapshots, loaded.file, 'refuses')], startZxid: loaded.zxid }
 }
 
 /** The logs that start after the snapshot, and the last one that starts at or before it. Newest first. */
@@ -203,101 +163,3 @@ function verdictOf(needs: readonly Need[], directories: readonly DataDirectory[]
   }
   return { obstacles, unknowns }
 }
-
-/** What a start writes to one file system. */
-interface SpaceDemand {
-  /** The size of the snapshot, or undefined if none is written there. */
-  readonly snapshotBytes: number | undefined
-  /** The part of that size which does not replace an existing file. */
-  readonly growthBytes: number
-  readonly newFiles: number
-  readonly hasEpochFiles: boolean
-}
-
-function spaceObstacles(evidence: StartEvidence): readonly Obstacle[] {
-  const { snapshots, logs } = evidence
-  const sharesDevice = snapshots.disk?.device !== undefined && snapshots.disk.device === logs.disk?.device
-  return distinctDirectories(sharesDevice ? [snapshots] : [snapshots, logs]).flatMap((directory) => {
-    const { disk, store } = directory
-    if (disk === undefined) return []
-    const hasLog = sharesDevice || store.path === logs.store.path
-    return diskFullObstacle(store.path, disk, spaceDemand(evidence, directory, hasLog), evidence.role) ?? []
-  })
-}
-
-function spaceDemand(evidence: StartEvidence, directory: DataDirectory, hasLog: boolean): SpaceDemand {
-  const { role, snapshots } = evidence
-  const hasEpochFiles = directory === snapshots && role === 'quorum'
-  if (directory !== snapshots || !writesSnapshot(evidence)) {
-    return { snapshotBytes: undefined, growthBytes: 0, newFiles: 1, hasEpochFiles }
-  }
-
-  // The newest snapshot may have been cut off by the full disk, so the one before it is measured too.
-  const recentSnapshots = filesOf(snapshots, 'snapshot').slice(0, 2)
-  const snapshotBytes = evidence.snapshotBytes ?? Math.max(0, ...recentSnapshots.map(({ file }) => file.bytes))
-  const replacedSnapshot = rewrittenSnapshot(evidence)
-  const growthBytes = Math.max(0, snapshotBytes - (replacedSnapshot?.bytes ?? 0))
-  const createsSnapshotAndLog = hasLog && replacedSnapshot === undefined
-  const newFiles = createsSnapshotAndLog ? 2 : 1
-  return { snapshotBytes, growthBytes, newFiles, hasEpochFiles }
-}
-
-function diskFullObstacle(path: string, disk: DiskSpace, demand: SpaceDemand, role: Role): Obstacle | undefined {
-  const { snapshotBytes, growthBytes, newFiles, hasEpochFiles } = demand
-  const freeBytes = disk.freeBytes + (disk.reservedBytes ?? 0)
-  // Without an inode, no file can be created in the free space.
-  const usableBytes = disk.freeInodes === 0 ? 0 : freeBytes
-  const needed = growthBytes + LOG_BYTES
-  const missing = { bytes: needed - freeBytes, inodes: newFiles - (disk.freeInodes ?? Infinity) }
-  const isShort = missing.bytes > 0 || missing.inodes > 0
-  if (!isShort && disk.freeBytes >= FULL_DISK_BYTES) return undefined
-
-  let shortage: Obstacle['effect'] = 'risk'
-  if (usableBytes < growthBytes) shortage = snapshotEffect(role)
-  else if (isShort) shortage = 'fails'
-
-  const files = growthBytes > 0 ? `a snapshot of about ${snapshotBytes} bytes` : 'new files'
-  const failure = shortage === 'risk' ? 'will soon be unable to write' : `cannot write ${files}`
-  const problem = `${failure} to ${path}: the disk is full (${freeSpaceText(disk, usableBytes, missing.inodes)})`
-  // A member that has no block for an epoch file does not start at all.
-  const lacksEpochSpace = hasEpochFiles && usableBytes < BLOCK_BYTES
-  const effect = lacksEpochSpace ? 'refuses' : shortage
-  return { code: 'data.disk-full', path, effect, problem, space: { free: usableBytes, needed }, missing }
-}
-
-function freeSpaceText(disk: DiskSpace, freeBytes: number, missingInodes: number): string {
-  if (missingInodes > 0) return disk.freeInodes === 0 ? 'no free inodes' : 'too few free inodes'
-  return disk.reservedBytes ? `${freeBytes} bytes free for root` : `${freeBytes} bytes free`
-}
-
-const writesSnapshot = ({ release, role }: StartEvidence): boolean => role === 'quorum' || isSince(release, '3.5.0')
-
-/** A member writes the snapshot only when it is elected or synced. */
-const snapshotEffect = (role: Role): Obstacle['effect'] => (role === 'standalone' ? 'refuses' : 'fails')
-
-/** Without the last zxid, a snapshot that is newer than every log is taken to have it. */
-function rewrittenSnapshot(evidence: StartEvidence): DataFile | undefined {
-  const { snapshots, logs, lastZxid } = evidence
-  const snapshotFiles = writesSnapshot(evidence) ? filesOf(snapshots, 'snapshot') : []
-  if (lastZxid !== undefined) return snapshotFiles.find(({ zxid }) => zxid === lastZxid)?.file
-  const newestSnapshot = snapshotFiles[0]?.file
-  const newestLog = filesOf(logs, 'log')[0]?.file
-  return newestSnapshot !== undefined && newestSnapshot.modifiedMs >= (newestLog?.modifiedMs ?? 0)
-    ? newestSnapshot
-    : undefined
-}
-
-/** Newest first. */
-export function filesOf(
-  directory: DataDirectory,
-  kind: 'log' | 'snapshot',
-): readonly { file: DataFile; zxid: bigint }[] {
-  const files = (directory.dataFiles ?? []).flatMap((file) => {
-    const zxid = zxidFromName(file.name, kind)
-    return zxid === undefined ? [] : [{ file, zxid }]
-  })
-  return files.sort((a, b) => (a.zxid < b.zxid ? 1 : -1))
-}
-
-const distinctDirectories = (directories: readonly DataDirectory[]): readonly DataDirectory[] =>
-  directories.filter(({ store }, i) => directories.findIndex((other) => other.store.path === store.path) === i)

@@ -3,6 +3,7 @@
 export const READ = 0o4
 export const WRITE = 0o2
 export const SEARCH = 0o1
+export const ALL_RIGHTS = READ | WRITE | SEARCH
 const MODE_SHIFT = { owner: 6, group: 3, others: 0 } as const
 
 export function modeGrants(mode: number, userClass: keyof typeof MODE_SHIFT, rights: number): boolean {

@@ -1,7 +1,8 @@
 /* Determines the user under which a server starts. The user who runs zkops is no evidence. Pure. */
+
 import { posix } from 'node:path'
 import type { Service } from '../installation/record.ts'
-import { type Account, type Credentials, type Inode, READ, SEARCH, WRITE } from './permissions.ts'
+import { type Account, ALL_RIGHTS, type Credentials, type Inode } from './permissions.ts'
 
 export interface ServerUser extends Credentials {
   /** `directory-owner` is a guess. */
@@ -31,10 +32,7 @@ export interface UserEvidence {
   groupsOf?(uid: number): readonly number[]
 }
 
-const ALL_RIGHTS = READ | WRITE | SEARCH
 const SHARED_WRITE = 0o022
-const CAP_DAC_OVERRIDE = 2
-const CAP_DAC_READ_SEARCH = 4
 
 /** Root passes every check, so this assumption is the one that can hide a fault. */
 export const isAssumedRoot = (user: ServerUser): boolean => user.uid === 0 && user.origin === 'directory-owner'
@@ -44,7 +42,7 @@ export const isAssumedRoot = (user: ServerUser): boolean => user.uid === 0 && us
  * of its directories. Undefined if there is no evidence, not even a directory.
  */
 export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
-  const { given, process, servicesProblem, container, groupsOf } = evidence
+  const { given, process, container } = evidence
   // With DynamicUser=, systemd chooses the uid at the start, so such a unit names no fixed user.
   const services = (evidence.services ?? []).filter(({ hasDynamicUser }) => !hasDynamicUser)
   if (given !== undefined) return userOf(evidence, given, 'given', '--user')
@@ -53,17 +51,27 @@ export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
   // A server that was started manually as root is started by its service the next time.
   const isManualRoot = process?.uid === 0 && isNonRootUid(service?.account?.uid)
   if (process !== undefined && !isManualRoot) return { ...process, origin: 'process', source: 'the running server' }
-  if (service !== undefined) {
-    const source = service.user === '0' ? `the user of ${service.file}` : `User= in ${service.file}`
-    const rivals = services.filter(({ isOwn, user }) => isOwn && user !== undefined)
-    return withDoubt(userOf(evidence, service.account!, 'service', source), rivals)
-  }
+  if (service !== undefined) return userOfService(evidence, service, services)
 
   // The entry point of a container that starts as root may change the user.
   if (container !== undefined && container.uid !== 0) {
     return userOf(evidence, container, 'container', 'the user of the container')
   }
+  return guessFromOwner(evidence, services)
+}
 
+function userOfService(
+  evidence: UserEvidence,
+  service: ServiceEvidence,
+  services: readonly ServiceEvidence[],
+): ServerUser {
+  const source = service.user === '0' ? `the user of ${service.file}` : `User= in ${service.file}`
+  const ownServices = services.filter(({ isOwn, user }) => isOwn && user !== undefined)
+  return withDoubt(userOf(evidence, service.account!, 'service', source), ownServices)
+}
+
+function guessFromOwner(evidence: UserEvidence, services: readonly ServiceEvidence[]): ServerUser | undefined {
+  const { servicesProblem, groupsOf } = evidence
   const owner = likelyOwner(evidence)
   if (owner === undefined) return undefined
   const account = { uid: owner.uid, groups: groupsOf?.(owner.uid) ?? [] }
@@ -120,26 +128,4 @@ function withDoubt(assumedUser: ServerUser, services: readonly ServiceEvidence[]
 function userText({ user, account }: ServiceEvidence): string {
   if (user === undefined) return 'another user'
   return account === undefined ? `${user}, whose uid is unknown` : user
-}
-
-/** Parses /proc/PID/status. */
-export function credentialsOf(status: string): Credentials | undefined {
-  const numbers = (name: string): readonly number[] =>
-    (new RegExp(`^${name}:(.*)`, 'm').exec(status)?.[1]?.match(/\d+/g) ?? []).map(Number)
-  // The fourth id is the one that file systems check.
-  const uid = numbers('Uid')[3]
-  const gid = numbers('Gid')[3]
-  if (uid === undefined || gid === undefined) return undefined
-  // Both capabilities are in the last hexadecimal digit of the mask.
-  const capabilities = Number.parseInt(/^CapEff:\s*\w*(\w)$/m.exec(status)?.[1] ?? '0', 16)
-  const readsAll = capabilities & CAP_DAC_READ_SEARCH ? READ | SEARCH : 0
-  const overrides = capabilities & CAP_DAC_OVERRIDE ? ALL_RIGHTS : readsAll
-  return { uid, groups: [gid, ...numbers('Groups')], hasAllGroups: true, overrides }
-}
-
-/** Parses the output of id, such as "uid=999(zk) gid=999(zk) groups=999(zk),4(adm)". */
-export function accountFromId(output: string): Account | undefined {
-  const withoutNames = output.replaceAll(/\(.*?\)| context=.*/g, '')
-  const [uid, ...groups] = withoutNames.match(/(?<=[=,])\d+/g) ?? []
-  return uid === undefined ? undefined : { uid: Number(uid), groups: groups.map(Number) }
 }

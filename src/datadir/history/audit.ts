@@ -57,36 +57,53 @@ export async function readAudit(
   isWatched: (znode: string) => boolean,
   signal: AbortSignal,
 ): Promise<AuditJoin> {
-  const actorsByOperation = new Map<string, Actor[]>()
-  const actorsBySession = new Map<bigint, Actor[]>()
-  const indexRecord = (record: AuditRecord): void => {
-    // The removal of an ephemeral znode is logged with the server's own user, so it does not identify the client.
-    if (record.operation === EPHEMERAL_END) return
-    const { user, ip, timeMs, znode } = record
-    const sessionActors = getOrInsert(actorsBySession, record.session, () => [])
-    if (
-      sessionActors.length < MAX_ACTORS_PER_SESSION &&
-      sessionActors.every((actor) => isDifferentActor(actor, record))
-    ) {
-      sessionActors.push({ user, ip, timeMs })
-    }
-    if (record.success && znode !== null && isWatched(znode)) {
-      const actors = getOrInsert(actorsByOperation, operationKey(record.session, record.operation, znode), () => [])
-      addToRun(actors, { user, ip, timeMs })
-    }
+  const index = new AuditIndex(isWatched)
+  for (const file of files) await forEachRecord(file, signal, (record) => index.add(record))
+  return (event) => index.lookUp(event)
+}
+
+class AuditIndex {
+  private readonly isWatched: (znode: string) => boolean
+  private readonly actorsByOperation = new Map<string, Actor[]>()
+  private readonly actorsBySession = new Map<bigint, Actor[]>()
+
+  constructor(isWatched: (znode: string) => boolean) {
+    this.isWatched = isWatched
   }
 
-  for (const file of files) await forEachRecord(file, signal, indexRecord)
+  add(record: AuditRecord): void {
+    // The removal of an ephemeral znode is logged with the server's own user, so it does not identify the client.
+    if (record.operation === EPHEMERAL_END) return
+    this.addToSession(record)
+    this.addToOperation(record)
+  }
 
-  return (event) => {
-    // Session 0 marks a change made by the server.
-    if (event.session === 0n) return NO_MATCH
-    const operation = AUDIT_OPERATION_NAMES[event.type]
-    const actors =
-      operation === undefined ? undefined : actorsByOperation.get(operationKey(event.session, operation, event.path))
-    if (actors !== undefined) return nearestActor(actors, event, 'operation')
-    const sessionActors = actorsBySession.get(event.session)
+  lookUp(event: ZnodeEvent): AuditInfo {
+    const isByServer = event.session === 0n
+    if (isByServer) return NO_MATCH
+    const operationActors = this.actorsOfOperation(event)
+    if (operationActors !== undefined) return nearestActor(operationActors, event, 'operation')
+    const sessionActors = this.actorsBySession.get(event.session)
     return sessionActors === undefined ? NO_MATCH : nearestActor(sessionActors, event, 'session')
+  }
+
+  private addToSession(record: AuditRecord): void {
+    const { session, user, ip, timeMs } = record
+    const actors = getOrInsert(this.actorsBySession, session, () => [])
+    if (actors.length >= MAX_ACTORS_PER_SESSION) return
+    if (actors.every((actor) => isDifferentActor(actor, record))) actors.push({ user, ip, timeMs })
+  }
+
+  private addToOperation({ success, session, operation, znode, user, ip, timeMs }: AuditRecord): void {
+    if (!success || znode === null || !this.isWatched(znode)) return
+    const actors = getOrInsert(this.actorsByOperation, operationKey(session, operation, znode), () => [])
+    addToRun(actors, { user, ip, timeMs })
+  }
+
+  private actorsOfOperation({ type, session, path }: ZnodeEvent): readonly Actor[] | undefined {
+    const operation = AUDIT_OPERATION_NAMES[type]
+    if (operation === undefined) return undefined
+    return this.actorsByOperation.get(operationKey(session, operation, path))
   }
 }
 

@@ -5,7 +5,7 @@
 
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { type AppliedOp, appliedOps, OP } from '../../formats/txnlog/ops.ts'
-import type { Txn } from '../../formats/txnlog/types.ts'
+import type { Text, Txn } from '../../formats/txnlog/types.ts'
 import { type SessionEnd, sessionEnd } from './znode-events.ts'
 
 export interface Ephemeral {
@@ -21,49 +21,65 @@ export interface TxnPoint {
   readonly timeMs: bigint
 }
 
-export function trackEphemerals(session: bigint, maxListed: number) {
-  const liveEphemerals = new Map<string, Ephemeral>()
-  const removedEphemerals: Ephemeral[] = []
-  let removedCount = 0
+export class EphemeralTracker {
+  private readonly session: bigint
+  private readonly maxListed: number
+  private readonly liveByPath = new Map<string, Ephemeral>()
+  private readonly removed: Ephemeral[] = []
+  /** Includes the ephemerals beyond `maxListed`, which `removed` omits. */
+  private removedCount = 0
 
-  const remove = (path: string, { header }: Txn, cause: 'explicit' | 'multi' | SessionEnd) => {
-    const { zxid, timeMs, session: txnSession } = header
-    const ephemeral = liveEphemerals.get(path) ?? { path, created: null }
-    liveEphemerals.delete(path)
-    removedCount++
-    if (removedEphemerals.length < maxListed) {
-      removedEphemerals.push({ ...ephemeral, removed: { zxid, timeMs, cause, session: txnSession } })
+  constructor(session: bigint, maxListed: number) {
+    this.session = session
+    this.maxListed = maxListed
+  }
+
+  get living(): ReadonlyMap<string, Ephemeral> {
+    return this.liveByPath
+  }
+
+  apply(txn: Txn): void {
+    const { header, body } = txn
+    if (body.kind !== 'closeSession') {
+      for (const op of appliedOps(header.type, body)) this.applyOperation(op, txn)
+    } else if (header.session === this.session) {
+      this.closeSession(body.paths ?? [], txn)
     }
   }
 
-  const applyOperation = ({ body }: AppliedOp, txn: Txn) => {
-    const { zxid, timeMs, type, session: txnSession } = txn.header
-    const isOwnEphemeral = body.kind === 'create' && body.ephemeral && txnSession === session
+  /** Lists ephemerals up to the limit, the removed ones in order and then the live ones, and counts the rest. */
+  result(): { readonly ephemerals: readonly Ephemeral[]; readonly omitted: number } {
+    const ephemerals = [...this.removed, ...this.liveByPath.values()].slice(0, this.maxListed)
+    return { ephemerals, omitted: this.removedCount + this.liveByPath.size - ephemerals.length }
+  }
+
+  private applyOperation({ body }: AppliedOp, txn: Txn): void {
+    const { zxid, timeMs, type, session } = txn.header
+    const isOwnEphemeral = body.kind === 'create' && body.ephemeral && session === this.session
     if (isOwnEphemeral && body.path !== null) {
       const path = textOf(body.path)
-      liveEphemerals.set(path, { path, created: { zxid, timeMs }, removed: null })
+      this.liveByPath.set(path, { path, created: { zxid, timeMs }, removed: null })
     }
-    if (body.kind === 'delete' && body.path !== null && liveEphemerals.has(textOf(body.path))) {
-      remove(textOf(body.path), txn, type === OP.multi ? 'multi' : 'explicit')
+    if (body.kind === 'delete' && body.path !== null) {
+      const path = textOf(body.path)
+      if (this.liveByPath.has(path)) this.remove(path, txn, type === OP.multi ? 'multi' : 'explicit')
     }
   }
 
-  return {
-    apply(txn: Txn): void {
-      const { type, session: txnSession, cxid } = txn.header
-      if (txn.body.kind === 'closeSession') {
-        if (txnSession !== session) return
-        const listedPaths = (txn.body.paths ?? []).filter((path) => path !== null).map((path) => textOf(path))
-        for (const path of new Set([...listedPaths, ...liveEphemerals.keys()])) remove(path, txn, sessionEnd(cxid))
-        return
-      }
-      for (const op of appliedOps(type, txn.body)) applyOperation(op, txn)
-    },
-    living: liveEphemerals as ReadonlyMap<string, Ephemeral>,
-    /** Lists ephemerals up to the limit, the removed ones in order and then the live ones, and counts the rest. */
-    result(): { readonly ephemerals: readonly Ephemeral[]; readonly omitted: number } {
-      const ephemerals = [...removedEphemerals, ...liveEphemerals.values()].slice(0, maxListed)
-      return { ephemerals, omitted: removedCount + liveEphemerals.size - ephemerals.length }
-    },
+  /** The record may list ephemerals that were created before these logs. */
+  private closeSession(loggedPaths: readonly Text[], txn: Txn): void {
+    const paths = loggedPaths.filter((path) => path !== null).map((path) => textOf(path))
+    const cause = sessionEnd(txn.header.cxid)
+    for (const path of new Set([...paths, ...this.liveByPath.keys()])) this.remove(path, txn, cause)
+  }
+
+  private remove(path: string, { header }: Txn, cause: 'explicit' | 'multi' | SessionEnd): void {
+    const { zxid, timeMs, session } = header
+    const ephemeral = this.liveByPath.get(path) ?? { path, created: null }
+    this.liveByPath.delete(path)
+    this.removedCount++
+    if (this.removed.length < this.maxListed) {
+      this.removed.push({ ...ephemeral, removed: { zxid, timeMs, cause, session } })
+    }
   }
 }

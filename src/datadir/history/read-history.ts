@@ -10,8 +10,7 @@ import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { isReadable, type LogBatch, openLogs, type ReadLogsOptions } from '../read/read-logs.ts'
-import { WORDS_PER_RECORD } from '../read/record-table.ts'
-import { type Gap, gapWarning, orderCheck } from '../read/zxid-order.ts'
+import { RecordSequence } from './record-sequence.ts'
 
 /** The range to show, with inclusive bounds. Earlier records still update the state. */
 export interface HistoryWindow {
@@ -48,62 +47,22 @@ export async function* readLogHistory(
   { toZxid }: HistoryWindow = {},
 ): AsyncGenerator<HistoryBatch | HistoryLogEnd, HistoryRange> {
   const { logs, snapshots, read } = await openLogs(options)
-  const order = orderCheck(snapshots)
-  let fromZxid: bigint | null = null
-  let highestZxid: bigint | null = null
-  let highestZxidFile = ''
-  let repeatedRecords = 0
-  /** Returns the findings about gaps and repeated records since the last call, and resets them. */
-  const takeFindings = (file: string): Finding[] => {
-    const repeatFindings = repeatedRecords === 0 ? [] : [repeatedFinding(file, repeatedRecords)]
-    repeatedRecords = 0
-    return [...order.endOfFile().flatMap(gapWarning), ...repeatFindings]
-  }
-
+  const sequence = new RecordSequence(snapshots)
   for await (const part of read()) {
     const { file } = part.log
     if (part.kind === 'end') {
       const readable = isReadable(part, part.log === logs.at(-1))
-      yield { kind: 'end', findings: [...takeFindings(file), ...part.findings], readable }
+      yield { kind: 'end', findings: [...sequence.takeFindings(file), ...part.findings], readable }
       continue
     }
     if (toZxid !== undefined && zxidAt(part, 0) > toZxid) {
-      yield { kind: 'end', findings: takeFindings(file), readable: true }
+      yield { kind: 'end', findings: sequence.takeFindings(file), readable: true }
       break
     }
-
-    // Skip the leading records whose zxids were already read.
-    const isSameLog = file === highestZxidFile
-    const skippedRows = highestZxid === null ? 0 : firstNewRow(part, highestZxid, isSameLog)
-    repeatedRecords += skippedRows
-    if (skippedRows === part.count) continue
-    // Move the remaining rows to the front, because the output writer counts rows from there.
-    part.table.copyWithin(0, WORDS_PER_RECORD * skippedRows, WORDS_PER_RECORD * part.count)
-    const batch = { ...part, count: part.count - skippedRows }
-
-    // The check appends to `order.gaps`, so the new entries are the gaps of this batch.
-    const earlierGapCount = order.gaps.length
-    order.batch(batch)
-    const gapRows = rowsAfterGaps(order.gaps.slice(earlierGapCount), batch)
-    fromZxid ??= zxidAt(batch, 0)
-    highestZxid = zxidAt(batch, batch.count - 1)
-    highestZxidFile = file
-    yield { ...batch, gapRows }
+    const newRecords = sequence.append(part)
+    if (newRecords !== undefined) yield newRecords
   }
-  return { fromZxid, toZxid: highestZxid }
-}
-
-/** Finds the first row with the zxid that ends each gap. The regular start of an epoch is not counted as a gap. */
-function rowsAfterGaps(gaps: readonly Gap[], batch: LogBatch): readonly number[] {
-  const gapRows: number[] = []
-  let row = 0
-  // A gap comes just before the zxid `before`, so that is the zxid of the row to find.
-  for (const { before, expectedNormal } of gaps) {
-    while (zxidAt(batch, row) !== before) row++
-    if (!expectedNormal) gapRows.push(row)
-    row++
-  }
-  return gapRows
+  return sequence.range()
 }
 
 /** Creates a predicate for the transactions within the window. */
@@ -129,20 +88,4 @@ export function omittedFinding(omitted: number, what: string): Finding[] {
   const message = `${omitted} more ${what} are omitted`
   const remedy = 'Use --format jsonl, or raise --limit.'
   return [makeFinding('story.omitted', 'warning', message, { evidence: { omitted }, remedy })]
-}
-
-/**
- * Returns the first row that has not been read yet, or the row count if there is none. Within one log, a repeat of the
- * highest zxid counts as new, because a request that could not be written gets an error record with the same zxid.
- */
-function firstNewRow(batch: LogBatch, highestZxid: bigint, isSameLog: boolean): number {
-  const lowestNewZxid = isSameLog ? highestZxid : highestZxid + 1n
-  let row = 0
-  while (row < batch.count && zxidAt(batch, row) < lowestNewZxid) row++
-  return row
-}
-
-function repeatedFinding(file: string, records: number): Finding {
-  const message = `${records} records with zxids that were already read are skipped`
-  return makeFinding('story.repeated', 'info', message, { file, evidence: { records } })
 }

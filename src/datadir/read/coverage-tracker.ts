@@ -4,8 +4,9 @@ import type { TxnFilter } from '../../formats/txnlog/filter.ts'
 import { timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import type { Finding } from '../../support/finding.ts'
 import { coverageText, extendSpan, type LogSpan } from './log-coverage.ts'
+import { gapWarning } from './order-findings.ts'
 import { copyRecord, type LogBatch, type LogDone } from './read-logs.ts'
-import { gapWarning, orderCheck } from './zxid-order.ts'
+import { type Gap, type OrderCheck, orderCheck } from './zxid-order.ts'
 
 export interface CoverageTracker {
   /**
@@ -25,7 +26,7 @@ export function coverageTracker(filter: TxnFilter, snapshots: readonly bigint[])
   let hasGaps = false
   return {
     async *track(parts) {
-      const gaps = gapWatcher(filter, snapshots)
+      const gaps = new GapWatcher(filter, snapshots)
       const firstRecordOfNextLog = oldestRecord
       let isFirstBatch = true
       for await (const part of parts) {
@@ -53,35 +54,45 @@ export function coverageTracker(filter: TxnFilter, snapshots: readonly bigint[])
 }
 
 /** Collects the gaps in which a transaction could have the zxid and the time that the filter selects. */
-function gapWatcher(
-  { fromZxid, toZxid, sinceMs = -Infinity, untilMs = Infinity }: TxnFilter,
-  snapshots: readonly bigint[],
-): { add(batch: LogBatch): void; takeWarnings(): readonly Finding[] } {
-  const order = orderCheck(snapshots)
-  // The finding for a gap has the zxid of the record after it.
-  const relevantGapEnds = new Set<bigint | undefined>()
-  const touchesZxidRange = (after: bigint, before: bigint): boolean => {
-    if (fromZxid !== undefined && fromZxid >= before) return false
-    return toZxid === undefined || toZxid > after
+class GapWatcher {
+  private readonly filter: TxnFilter
+  private readonly order: OrderCheck
+  /** The zxid of the record after each relevant gap, which is also the zxid of its finding. */
+  private readonly relevantGapEnds = new Set<bigint>()
+  private previousBatchEndMs = 0
+
+  constructor(filter: TxnFilter, snapshots: readonly bigint[]) {
+    this.filter = filter
+    this.order = orderCheck(snapshots)
   }
-  let previousMs = 0
-  return {
-    add(batch) {
-      const earlierGapCount = order.gaps.length
-      order.batch(batch)
-      let row = 0
-      for (const { after, before } of order.gaps.slice(earlierGapCount)) {
-        while (zxidAt(batch, row) !== before) row++
-        const gapStartMs = row === 0 ? previousMs : timeAt(batch, row - 1)
-        const touchesTimeRange = sinceMs <= timeAt(batch, row) && untilMs >= gapStartMs
-        if (touchesZxidRange(after, before) && touchesTimeRange) relevantGapEnds.add(before)
-      }
-      previousMs = timeAt(batch, batch.count - 1)
-    },
-    takeWarnings: () =>
-      order
-        .endOfFile()
-        .filter(({ zxid }) => relevantGapEnds.has(zxid))
-        .flatMap(gapWarning),
+
+  add(batch: LogBatch): void {
+    let row = 0
+    for (const gap of this.order.checkForGaps(batch)) {
+      while (zxidAt(batch, row) !== gap.before) row++
+      const startMs = row === 0 ? this.previousBatchEndMs : timeAt(batch, row - 1)
+      const isRelevant =
+        touchesZxidRange(this.filter, gap) && touchesTimeRange(this.filter, startMs, timeAt(batch, row))
+      if (isRelevant) this.relevantGapEnds.add(gap.before)
+    }
+    this.previousBatchEndMs = timeAt(batch, batch.count - 1)
   }
+
+  takeWarnings(): readonly Finding[] {
+    const findings = this.order.endOfFile()
+    return findings.filter(({ zxid }) => zxid !== undefined && this.relevantGapEnds.has(zxid)).flatMap(gapWarning)
+  }
+}
+
+function touchesZxidRange({ fromZxid, toZxid }: TxnFilter, { after, before }: Gap): boolean {
+  if (fromZxid !== undefined && fromZxid >= before) return false
+  return toZxid === undefined || toZxid > after
+}
+
+function touchesTimeRange(
+  { sinceMs = -Infinity, untilMs = Infinity }: TxnFilter,
+  startMs: number,
+  endMs: number,
+): boolean {
+  return sinceMs <= endMs && untilMs >= startMs
 }

@@ -21,6 +21,12 @@ export interface DecoderProgram {
   readonly signal: AbortSignal
 }
 
+interface Exit {
+  /** Null if a signal killed the program. */
+  readonly code: number | null
+  readonly killedBy: string | null
+}
+
 const TIMEOUT_MS = 10_000
 const MAX_OUTPUT_BYTES = 1 << 20
 const MAX_STDERR_BYTES = 4096
@@ -37,6 +43,7 @@ export async function runDecoder(
   if (signal.aborted) throw interrupted()
   const child = start(command, contextVariables)
   if (child === null) return { kind: 'program', error: 'the path is too long for an environment variable' }
+
   let stopReason: string | undefined
   const stop = (why: string) => {
     stopReason ??= why
@@ -47,21 +54,17 @@ export async function runDecoder(
   const onAbort = () => stop('interrupted')
   const timer = setTimeout(() => stop(`timed out after ${timeoutMs / 1000} s`), timeoutMs)
   signal.addEventListener('abort', onAbort, { once: true })
+
   const stdout = collect(child.stdout, MAX_OUTPUT_BYTES, () => stop(`more than ${MAX_OUTPUT_BYTES} bytes of output`))
   const stderr = collect(child.stderr, MAX_STDERR_BYTES, () => {})
-  // The program may exit without reading its input.
-  child.stdin.on('error', () => {})
-  // Copy the payload, because the next batch is read into the same buffer.
-  child.stdin.end(Buffer.from(payload))
+  sendPayload(child, payload)
+
   try {
-    const { code, killedBy } = await waitForExit(child)
+    const exit = await waitForExit(child)
     if (signal.aborted) throw interrupted()
     if (stopReason !== undefined) return { kind: 'program', error: stopReason }
-    if (code === 0) return { kind: 'program', value: parseOutput(stdout()) }
-    const reason = firstLine(stderr())
-    if (SHELL_FAILURE_CODES.includes(code)) throw cannotRunError(reason)
-    const exitReason = code === null ? `killed by ${killedBy}` : `exit ${code}`
-    return { kind: 'program', error: reason === '' ? exitReason : `${exitReason}: ${reason}` }
+    if (exit.code === 0) return { kind: 'program', value: parseOutput(stdout()) }
+    return failedResult(exit, firstLine(stderr()))
   } finally {
     clearTimeout(timer)
     signal.removeEventListener('abort', onAbort)
@@ -84,7 +87,21 @@ function start(
   }
 }
 
-function waitForExit(child: ChildProcessWithoutNullStreams): Promise<{ code: number | null; killedBy: string | null }> {
+function sendPayload({ stdin }: ChildProcessWithoutNullStreams, payload: Uint8Array): void {
+  // The program may exit without reading its input.
+  stdin.on('error', () => {})
+  // Copy the payload, because the next batch is read into the same buffer.
+  stdin.end(Buffer.from(payload))
+}
+
+/** Throws `environment.program` if the shell could not run the program at all. */
+function failedResult({ code, killedBy }: Exit, reason: string): ProgramDecoded {
+  if (SHELL_FAILURE_CODES.includes(code)) throw cannotRunError(reason)
+  const exitReason = code === null ? `killed by ${killedBy}` : `exit ${code}`
+  return { kind: 'program', error: reason === '' ? exitReason : `${exitReason}: ${reason}` }
+}
+
+function waitForExit(child: ChildProcessWithoutNullStreams): Promise<Exit> {
   return new Promise((resolve, reject) => {
     child.on('error', (error) => reject(cannotRunError(error.message, error)))
     child.on('close', (code, killedBy) => resolve({ code, killedBy }))

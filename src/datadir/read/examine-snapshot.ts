@@ -101,39 +101,39 @@ async function scanNodes(
   return done!
 }
 
+/** What reading a snapshot has found. */
+interface SnapshotScan {
+  readonly snapshot: ReadableSnapshot
+  readonly done: SnapshotDone
+  readonly checks: NodeChecks
+  readonly orphans: readonly MisplacedNode[]
+  readonly fuzzy: VerifySnapshotResult['fuzzy']
+}
+
 export async function examineSnapshot(snapshot: ReadableSnapshot, options: ExamineOptions): Promise<ExaminedSnapshot> {
   const checks = new NodeChecks()
   const done = await scanNodes(snapshot, checks, options)
-  const { end, compression, broken } = done
-  const { file, nameZxid } = snapshot
-  const { trailer } = end
   const orphans = await trueOrphans(checks.strays, snapshot, options)
-  const digestBlock = trailer?.digest ?? null
-  const fuzzy = fuzzySpan(done, nameZxid)
-  const isFuzzy = fuzzy !== null
-  // A server that has no digest yet writes a placeholder block with the zxid 0.
-  const hasDigest = digestBlock !== null && digestBlock.zxid > 0n
-  const digest = hasDigest ? digestOf(done, nameZxid, { isFuzzy, isRequested: options.digest ?? false }) : null
+  const fuzzy = fuzzySpan(done, snapshot.nameZxid)
+  return {
+    result: judgeScan({ snapshot, done, checks, orphans, fuzzy }, options),
+    isIntact: done.broken === null && orphans.length === 0 && isIntactSnapshot(done.end),
+    treeDigest: done.end.summary.digest,
+  }
+}
 
-  const server = serverVerdict({
-    ...done,
-    form: compression,
-    namedForm: snapshot.namedForm,
-    passesAsPlain: compression !== 'none' && passesAsPlain(snapshot),
-    limit: payloadLimit(options.juteMaxbuffer),
-    overLimit: checks.overLimit,
-    orphans: orphans.length,
-    rootQuota: checks.rootQuota,
-  })
-  const context = { file, nameZxid, lastPath: checks.lastPath, broken: broken === null ? null : reasonOf(broken) }
+function judgeScan(scan: SnapshotScan, options: ExamineOptions): VerifySnapshotResult {
+  const { file, nameZxid } = scan.snapshot
+  const { end, compression } = scan.done
+  const digest = verifyDigest(scan, options)
+  const server = judgeAsServer(scan, options)
   const findings = [
-    ...snapshotEndFindings(end, context),
-    ...checks.findings(file, orphans, isFuzzy),
+    ...structureFindings(scan),
     ...digestFindings(file, digest, end.summary.digest, options.staleDigest ?? false),
-    ...nameFindings(snapshot, compression),
+    ...nameFindings(scan.snapshot, compression),
   ]
   const verdict = hasError(findings) ? 'damaged' : 'valid'
-  const result: VerifySnapshotResult = {
+  return {
     verdict,
     file,
     compression,
@@ -144,16 +144,36 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
     acls: end.acls,
     nameZxid,
     digest,
-    lastZxid: trailer?.lastZxid ?? null,
-    fuzzy,
+    lastZxid: end.trailer?.lastZxid ?? null,
+    fuzzy: scan.fuzzy,
     serverAccepts: server.accepts,
     findings: [...findings, ...serverFindings(file, verdict, server)],
   }
-  return {
-    result,
-    isIntact: broken === null && orphans.length === 0 && isIntactSnapshot(end),
-    treeDigest: end.summary.digest,
-  }
+}
+
+function judgeAsServer(
+  { snapshot, done, checks, orphans }: SnapshotScan,
+  { juteMaxbuffer }: ExamineOptions,
+): ReturnType<typeof serverVerdict> {
+  return serverVerdict({
+    ...done,
+    form: done.compression,
+    namedForm: snapshot.namedForm,
+    passesAsPlain: done.compression !== 'none' && passesAsPlain(snapshot),
+    limit: payloadLimit(juteMaxbuffer),
+    overLimit: checks.overLimit,
+    orphans: orphans.length,
+    rootQuota: checks.rootQuota,
+  })
+}
+
+function structureFindings({ snapshot, done, checks, orphans, fuzzy }: SnapshotScan): readonly Finding[] {
+  const { file, nameZxid } = snapshot
+  const broken = done.broken === null ? null : reasonOf(done.broken)
+  return [
+    ...snapshotEndFindings(done.end, { file, nameZxid, lastPath: checks.lastPath, broken }),
+    ...checks.findings(file, orphans, fuzzy !== null),
+  ]
 }
 
 function formatOf({ trailer }: SnapshotEnd): VerifySnapshotResult['format'] {
@@ -196,20 +216,24 @@ export function fuzzySpan(
   return toZxid === nameZxid ? null : { fromZxid: nameZxid + 1n, toZxid }
 }
 
-function digestOf(
-  { end }: SnapshotDone,
-  nameZxid: bigint | null,
-  { isFuzzy, isRequested }: { readonly isFuzzy: boolean; readonly isRequested: boolean },
-): VerifiedDigest {
-  const { value: stored, version, zxid } = end.trailer!.digest!
+/** Returns null if the snapshot stores no digest. */
+function verifyDigest(
+  { snapshot: { nameZxid }, done: { end }, fuzzy }: SnapshotScan,
+  options: ExamineOptions,
+): VerifiedDigest | null {
+  const block = end.trailer?.digest
+  // A server that has no digest yet writes a placeholder block with the zxid 0.
+  if (block == null || block.zxid <= 0n) return null
+
+  const { value: stored, version, zxid } = block
   const { digest, asciiDigest } = end.summary
-  if (!isRequested) return { stored, computed: null, version, zxid, match: null }
+  if (!options.digest) return { stored, computed: null, version, zxid, match: null }
   const isKnownVersion = version === DIGEST_VERSION
   // A JVM hashes paths in its default charset, so the digests for both UTF-8 and ASCII are accepted.
   const isEqual = stored === digest || stored === asciiDigest
   if (isKnownVersion && isEqual) return { stored, computed: stored, version, zxid, match: true }
 
-  const describesWholeTree = nameZxid !== 0n && zxid === nameZxid && !isFuzzy
+  const describesWholeTree = nameZxid !== 0n && zxid === nameZxid && fuzzy === null
   const mustMatch = isKnownVersion && describesWholeTree
   return { stored, computed: digest, version, zxid, match: mustMatch ? false : null }
 }

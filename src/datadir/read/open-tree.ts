@@ -22,7 +22,9 @@ import type { DataInput } from '../resolve/input.ts'
 import { findPointInTime } from './find-point-in-time.ts'
 import { loadFile, loadFocus, type TreeFocus } from './load-file.ts'
 import { restoreVerified } from './proved-restore.ts'
+import type { Restored } from './restore.ts'
 import { digestMismatchFindings, gapAfterSnapshot, gapAtPoint, skippedSnapshots } from './restore-findings.ts'
+import type { RestorePoint } from './restore-point.ts'
 import { REACHED, type TreeReach, treeReach, treeTimeMs } from './tree-reach.ts'
 
 export interface OpenTreeOptions extends DataInput {
@@ -53,17 +55,12 @@ export interface OpenTree {
 
 /** Throws `input.*` if no snapshot is usable or a file is unreadable, and `usage` for --at on a lone snapshot. */
 export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
-  const { kind, location: inputPath, logs, logDir, at = {}, signal } = options
-  if (kind === 'file' && logDir === undefined) {
-    if (!isLatest(at)) {
-      throw new ZkopsError('usage', `cannot select a point in time: ${inputPath} is a single snapshot without logs`, {
-        hint: 'Pass its data directory, or pass the log directory with --log-dir.',
-      })
-    }
-    await spoolStdin([inputPath], signal)
-    return openLoneSnapshot(inputPath, options)
-  }
+  const isLoneSnapshot = options.kind === 'file' && options.logDir === undefined
+  return isLoneSnapshot ? openLoneSnapshot(options) : openWithLogs(options)
+}
 
+async function openWithLogs(options: OpenTreeOptions): Promise<OpenTree> {
+  const { location: inputPath, logs, at = {} } = options
   // `until` is undefined if the point in time is a deletion that the logs do not contain.
   const { until, text, findings, refusal } = await findPointInTime(at, { ...options, logPaths: logs })
   if (until === undefined) {
@@ -86,18 +83,20 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
     replay: proof,
     refusal: options.refusal ?? refusal,
     digests: hasSnapshotDigest || proof.checked > 0,
-    findings: [
-      ...(options.findings ?? []),
-      ...findings,
-      ...reach.findings,
-      ...skippedSnapshots(restored),
-      ...gapAfterSnapshot(snapshot?.zxid ?? null, proof, usedLogs[0]),
-      ...restored.findings,
-      // The point in time can fall into a gap only if the replay stopped before the end of the logs.
-      ...(restored.stopped ? gapAtPoint(until, restored) : []),
-      ...digestMismatchFindings(proof, sources),
-    ],
+    findings: [...(options.findings ?? []), ...findings, ...reach.findings, ...restoreFindings(restored, until)],
   }
+}
+
+function restoreFindings(restored: Restored, until: RestorePoint): readonly Finding[] {
+  const { snapshot, proof, used, sources } = restored
+  const findings = [
+    ...skippedSnapshots(restored),
+    ...gapAfterSnapshot(snapshot?.zxid ?? null, proof, used[0]?.file),
+    ...restored.findings,
+  ]
+  // The point in time can fall into a gap only if the replay stopped before the end of the logs.
+  if (restored.stopped) findings.push(...gapAtPoint(until, restored))
+  return [...findings, ...digestMismatchFindings(proof, sources)]
 }
 
 /**
@@ -121,8 +120,15 @@ export async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
 }
 
 /** Loads a single snapshot without replaying logs. */
-async function openLoneSnapshot(inputPath: string, options: OpenTreeOptions): Promise<OpenTree> {
-  const { juteMaxbuffer, signal, progress } = options
+async function openLoneSnapshot(options: OpenTreeOptions): Promise<OpenTree> {
+  const { location: inputPath, at = {}, juteMaxbuffer, signal, progress } = options
+  if (!isLatest(at)) {
+    throw new ZkopsError('usage', `cannot select a point in time: ${inputPath} is a single snapshot without logs`, {
+      hint: 'Pass its data directory, or pass the log directory with --log-dir.',
+    })
+  }
+  await spoolStdin([inputPath], signal)
+
   const snapshot = snapshotFile(inputPath)
   const tree = createTree({ limit: payloadLimit(juteMaxbuffer) })
   progress.start(inputPath, undefined, 'bytes')

@@ -1,12 +1,11 @@
 /* Reads transaction logs as batches of records, including a log that a server is still writing. */
-import { setTimeout as sleep } from 'node:timers/promises'
+
 import { createKernel } from '../../formats/kernel/create.ts'
-import { CHUNK_BYTES, type Kernel } from '../../formats/kernel/kernel.ts'
+import type { Kernel } from '../../formats/kernel/kernel.ts'
 import { decompressionFinding, endFindings } from '../../formats/txnlog/end-findings.ts'
 import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
 import {
   type LogEnd,
-  payloadLimit,
   type RecordBatch,
   type ScanOptions,
   type ScanPosition,
@@ -14,13 +13,13 @@ import {
   zxidAt,
 } from '../../formats/txnlog/scan.ts'
 import { isCleanTail, mayBeWriteInProgress, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
-import { type ByteSource, openAt, openSource } from '../../io/byte-source.ts'
+import { openSource } from '../../io/byte-source.ts'
 import { deferredFiles } from '../../io/deferred-files.ts'
-import { isOpenElsewhere, isRecentlyModified } from '../../io/open-files.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { Progress, TaskContext } from '../../support/progress.ts'
+import type { TaskContext } from '../../support/progress.ts'
 import { type FoundLogs, findLogs, type LogFile } from '../data-files.ts'
-import { type DecompressedSource, decompressedBytes, startReading } from './decompressed.ts'
+import { startReading } from './decompressed.ts'
+import { LogInput } from './log-input.ts'
 import { payloadLength, recordIndex } from './record-table.ts'
 
 /** The options of every command that reads logs or snapshots. */
@@ -82,8 +81,6 @@ export interface OpenLogs extends FoundLogs {
 
 /** The maximum number of times to read the end of a log that is still being written. */
 const MAX_READ_ATTEMPTS = 8
-const REREAD_PAUSE_MS = 25
-const MIN_CHUNK_BYTES = 1 << 16
 
 /** Finds the logs, which are read in constant memory. Throws `input.*` if a path is missing or has no logs. */
 export async function openLogs(options: ReadLogsOptions): Promise<OpenLogs> {
@@ -129,7 +126,6 @@ export async function* readLog(
     const scanOptions = input.scanOptions(pass, juteMaxbuffer)
     let lastZxid: bigint | null = null
     let resumeAt: ScanPosition | undefined
-    let hasWriterClosed = false
     for (let attempt = 1; ; attempt++) {
       let recordCount = 0
       const batches = scanLog(kernel, input.bytes.read, { ...scanOptions, from: resumeAt })
@@ -157,67 +153,18 @@ export async function* readLog(
       const tail = tailOf(end)
       const canReread = input.isPlainFile && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS
       const mayBeIncomplete = !isCleanTail(tail) && canReread && mayBeWriteInProgress(end)
-      const mayStillGrow = mayBeIncomplete && !hasWriterClosed && (await isRecentlyModified(log.file))
+      const mayStillGrow = mayBeIncomplete && (await input.mayHaveGrown())
       if (!mayStillGrow) {
         const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
         yield { ...endFields, tail, findings }
         return
       }
 
-      // The writer may have finished since this read, so a closed file is read once more, without a pause. If it is
-      // unknown whether the file is open (undefined), the writer is assumed to be active.
-      hasWriterClosed = isOpenElsewhere(log.file) === false
-      if (!hasWriterClosed) await sleep(REREAD_PAUSE_MS, undefined, { signal })
+      await input.waitForWriter(signal)
       if (end.kind === 'records') resumeAt = { header: end.header, offset: end.offset, lastZxid: lastZxid ?? -1n }
       await input.reopenAt(resumeAt?.offset ?? 0, signal)
     }
   } finally {
     await input.close()
-  }
-}
-
-/** The bytes of one log. An uncompressed file can skip ahead, and can be opened again at an offset. */
-class LogInput {
-  readonly bytes: DecompressedSource
-  readonly isPlainFile: boolean
-  private readonly log: LogFile
-  private readonly firstSource: ByteSource
-  private source: Pick<ByteSource, 'read' | 'close'>
-
-  constructor(log: LogFile, source: ByteSource, progress: Progress) {
-    this.log = log
-    this.firstSource = source
-    this.source = source
-    this.isPlainFile = source.compression === 'none' && source.sizeBytes !== undefined
-    this.bytes = decompressedBytes({ read: (into) => this.source.read(into) }, progress)
-  }
-
-  scanOptions(pass: PassOptions, juteMaxbuffer: number): ScanOptions {
-    // A small file gets a small buffer, because a large one triggers garbage collection in V8.
-    const chunkBytes = this.isPlainFile
-      ? Math.min(CHUNK_BYTES, this.firstSource.sizeBytes! + MIN_CHUNK_BYTES)
-      : undefined
-    return { limit: payloadLimit(juteMaxbuffer), ...pass, chunkBytes, skip: (batch) => this.skipAfter(batch, pass) }
-  }
-
-  async reopenAt(offset: number, signal: AbortSignal): Promise<void> {
-    const reopenedSource = await openAt(this.log.file, offset, signal)
-    await this.source.close()
-    this.source = reopenedSource
-  }
-
-  async close(): Promise<void> {
-    await this.source.close()
-  }
-
-  /** Seeks to the offset that the caller asks for, if any, and returns it. A reopened source cannot seek. */
-  private skipAfter(batch: RecordBatch, pass: PassOptions): number | undefined {
-    const { firstSource, log } = this
-    if (this.source !== firstSource || firstSource.seek === undefined) return undefined
-    const offset = pass.skip?.({ kind: 'records', log, ...batch })
-    if (offset === undefined) return undefined
-    firstSource.seek(offset)
-    this.bytes.movedTo(offset)
-    return offset
   }
 }

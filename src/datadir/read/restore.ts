@@ -12,23 +12,21 @@
  */
 
 import type { Kernel } from '../../formats/kernel/kernel.ts'
-import { payloadLimit, zxidAt } from '../../formats/txnlog/scan.ts'
+import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { isInitialZxid } from '../../formats/zxid.ts'
-import { spoolStdin } from '../../io/stdin-copy.ts'
-import { ascending, hex64, maxOf } from '../../support/bigint.ts'
-import { ignoreCodes, ZkopsError } from '../../support/errors.ts'
+import { hex64 } from '../../support/bigint.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { loadFresh, removeConfigZnode } from '../../tree/fresh.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
-import { type ReplayProof, startReplay } from '../../tree/replay.ts'
+import type { ReplayProof } from '../../tree/replay.ts'
 import { createTree, type Tree, type TreeOptions } from '../../tree/tree.ts'
-import { findLogs, findSnapshots, type LogFile, logsFrom, type SnapshotFile, whyNotAFile } from '../data-files.ts'
-import { judgedInChain } from '../startup/replaced-damage.ts'
-import { loadFile, loadFocus, type TreeFocus } from './load-file.ts'
-import { type LogBatch, type ReadOptions, readLogFiles } from './read-logs.ts'
-import { hasLaterTxns, type RestorePoint, recordsUpTo } from './restore-point.ts'
-import { snapshotZxid } from './snapshot-zxid.ts'
-import { orderCheck } from './zxid-order.ts'
+import { findLogs, type LogFile, type SnapshotFile } from '../data-files.ts'
+import type { TreeFocus } from './load-file.ts'
+import type { LogBatch, ReadOptions } from './read-logs.ts'
+import { replayLogs } from './replay-logs.ts'
+import { isRejected, listSnapshots, loadCandidate, rejectionAfterReplay } from './restore-candidates.ts'
+import type { RestorePoint } from './restore-point.ts'
 
 export interface RestoreOptions extends ReadOptions {
   /** Snapshot files, `version-2` directories or data directories. */
@@ -111,12 +109,11 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       reject(snapshot)
       continue
     }
-    const outcome = await replay(tree, snapshot, logs, options)
-    const { startsBeyond: _, ...replayed } = outcome
+    const replayed = await replayLogs(tree, snapshot, logs, options)
     const isPartialTree = snapshot.childCounts !== undefined
     // A running server has logged a transaction in the meantime, and replaying it requires the complete tree.
     if (isPartialTree && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
-    const rejection = rejectionAfterReplay(snapshot, outcome, options)
+    const rejection = rejectionAfterReplay(snapshot, replayed, options)
     if (rejection === undefined) return { tree, snapshot, rejected, ...replayed }
     reject(rejection)
   }
@@ -136,57 +133,6 @@ function beginsHistory({ nameZxid }: LogFile): boolean {
   return isInitialZxid(nameZxid ?? -1n)
 }
 
-async function loadCandidate(
-  tree: Tree,
-  candidate: DatedSnapshot,
-  logs: readonly LogFile[],
-  options: RestoreOptions,
-): Promise<(DatedSnapshot & LoadedSnapshot) | Rejected> {
-  const { until = {} } = options
-  // Only the entries of a directory are checked here. A path that the user passed is always opened.
-  const isExplicit = options.snapshots.includes(candidate.file)
-  const notFileReason = isExplicit ? undefined : whyNotAFile(candidate.file)
-  if (notFileReason !== undefined) return asDamaged(candidate.file, notFileReason)
-
-  // Loading only the focus is faster, but a replay needs the complete tree.
-  const needsNoReplay = async () => !(await hasLaterTxns(tree.kernel.log, candidate.zxid, logs, options))
-  const loaded =
-    (await loadFocus(tree, candidate, options, needsNoReplay)) ?? (await loadFile(tree, candidate.file, options.signal))
-  if (loaded instanceof ZkopsError) return asDamaged(candidate.file, loaded.message, loaded.offset)
-  if (until.timeMs !== undefined && loaded.highestTimeMs > BigInt(until.timeMs)) {
-    return asTooNew(candidate.file, 'the snapshot was written after the requested time')
-  }
-  return { ...candidate, ...loaded }
-}
-
-/** Only the replay finds the zxid of the restore point, and so shows whether the snapshot is ahead of it. */
-function rejectionAfterReplay(
-  snapshot: DatedSnapshot & LoadedSnapshot,
-  replayed: Replayed,
-  { allowAhead }: RestoreOptions,
-): Rejected | undefined {
-  if (replayed.startsBeyond) return asTooNew(snapshot.file, 'the snapshot was written after the requested point')
-  const reflectedZxid = highestReflectedZxid(snapshot)
-  const isAhead = replayed.stopped && reflectedZxid > replayed.proof.toZxid
-  if (!isAhead || allowAhead) return undefined
-  return asTooNew(
-    snapshot.file,
-    `the snapshot contains changes up to ${hex64(reflectedZxid)}, after the requested point`,
-  )
-}
-
-function isRejected(snapshot: LoadedSnapshot | Rejected): snapshot is Rejected {
-  return 'reason' in snapshot
-}
-
-function asDamaged(file: string, reason: string, offset: number | null = null): Rejected {
-  return { file, reason, offset, damaged: true }
-}
-
-function asTooNew(file: string, reason: string): Rejected {
-  return { file, reason, offset: null, damaged: false }
-}
-
 async function restoreFromLogs(
   tree: Tree,
   logs: readonly LogFile[],
@@ -194,101 +140,10 @@ async function restoreFromLogs(
   options: RestoreOptions,
 ): Promise<Restored> {
   loadFresh(tree, options.freshConfig)
-  const { startsBeyond: _, ...replayed } = await replay(tree, null, logs, options)
+  const replayed = await replayLogs(tree, null, logs, options)
   // 3.5 begins by writing snapshot.0, so logs without it and without digests are assumed to be from 3.4.
   if (options.freshConfig === undefined && replayed.proof.checked === 0) removeConfigZnode(tree)
   return { tree, snapshot: null, rejected, ...replayed }
-}
-
-/**
- * Lists all snapshots, newest first. The zxid in the name decides where a replay continues. An explicitly named file
- * may have any name, and is then loaded to read the zxid from its trailer. Throws `input.no-zxid` if it has none.
- */
-async function listSnapshots(
-  tree: Tree,
-  { snapshots, signal }: RestoreOptions,
-  reject: (rejection: Rejected) => void,
-): Promise<readonly DatedSnapshot[]> {
-  const datedSnapshots: DatedSnapshot[] = []
-  await spoolStdin(snapshots, signal)
-  for (const snapshotPath of snapshots) {
-    const files = await findSnapshots(snapshotPath).catch(ignoreCodes('input.no-snapshots'))
-    for (const file of files ?? []) {
-      if (file.nameZxid !== null) {
-        datedSnapshots.push({ ...file, zxid: file.nameZxid })
-        continue
-      }
-      const loaded = await loadFile(tree, file.file, signal)
-      if (loaded instanceof ZkopsError) reject(asDamaged(file.file, loaded.message, loaded.offset))
-      else datedSnapshots.push({ ...file, zxid: snapshotZxid({ ...file, ...loaded }) })
-      tree.kernel.reset()
-    }
-  }
-  return datedSnapshots.sort((a, b) => ascending(b.zxid, a.zxid))
-}
-
-/** The highest zxid that a snapshot may reflect. A fuzzy one has changes from after the zxid in its name. */
-export function highestReflectedZxid({
-  zxid,
-  digest,
-  highestZxid,
-}: Pick<DatedSnapshot, 'zxid'> & LoadedSnapshot): bigint {
-  return [digest?.zxid ?? 0n, highestZxid].reduce(maxOf, zxid)
-}
-
-interface Replayed extends Pick<Restored, 'logs' | 'used' | 'sources' | 'proof' | 'findings' | 'stopped' | 'nextZxid'> {
-  /** The restore point is before the snapshot. */
-  readonly startsBeyond: boolean
-}
-
-async function replay(
-  tree: Tree,
-  snapshot: (DatedSnapshot & LoadedSnapshot) | null,
-  allLogs: readonly LogFile[],
-  options: RestoreOptions,
-): Promise<Replayed> {
-  const zxid = snapshot?.zxid ?? 0n
-  const logs = logsFrom(allLogs, zxid + 1n)
-  const run = startReplay(tree, zxid, snapshot?.digest ?? null)
-  const findings: Finding[] = []
-  const countIncluded = recordsUpTo(options.until ?? {})
-  const order = orderCheck([zxid])
-  // Gaps that the snapshot covers are not worth reporting.
-  const orderFindings = () => order.endOfFile().filter(({ severity }) => severity !== 'info')
-  const usedLogs = new Set<LogFile>()
-  let appliedTxns = 0
-  /** Applies the records up to the restore point, and returns the zxid of the next one if the batch has it. */
-  const applyBatch = (part: LogBatch): bigint | null => {
-    const end = countIncluded(part)
-    // Check the batch before applying it, because a growing tree moves the memory that holds the batch.
-    if (end > 0) order.batch({ ...part, count: end })
-    const excludedZxid = end < part.count ? zxidAt(part, end) : null
-    // The snapshot is source 0.
-    const sourceNumber = 1 + logs.indexOf(part.log)
-    run.apply(part, sourceNumber, 0, end)
-    const state = tree.kernel.state()
-    if (state.applied > appliedTxns) usedLogs.add(part.log)
-    appliedTxns = state.applied
-    return excludedZxid
-  }
-
-  let nextZxid: bigint | null = null
-  const parts = options.read?.(tree.kernel.log, logs) ?? readLogFiles(tree.kernel.log, logs, {}, options)
-  for await (const part of parts) {
-    if (part.kind === 'end') {
-      const done = await judgedInChain(part, logs, { ...options, isInSnapshot: (last) => last <= zxid })
-      findings.push(...orderFindings(), ...done.findings)
-      if (done.tail === 'damaged') break
-      continue
-    }
-    nextZxid = applyBatch(part)
-    if (nextZxid !== null) break
-  }
-  findings.push(...orderFindings())
-  const sources = [snapshot?.file ?? '', ...logs.map(({ file }) => file)]
-  const stopped = nextZxid !== null
-  const startsBeyond = nextZxid !== null && nextZxid <= zxid
-  return { logs, used: [...usedLogs], sources, proof: run.proof(), findings, stopped, nextZxid, startsBeyond }
 }
 
 function noSnapshotMessage(

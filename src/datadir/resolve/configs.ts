@@ -1,11 +1,13 @@
 /* Finds the configuration of a data directory, and maps its paths when the volume is mounted somewhere else. */
-import { existsSync, readlinkSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
+
+import { existsSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
 import { lastEntries, parseProperties } from '../../config/java/properties.ts'
 import { javaTrim } from '../../config/java/values.ts'
-import { attempt, unlessError, ZkopsError } from '../../support/errors.ts'
+import { unlessError, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { ancestors, hasData, isSamePath, type Store, statOf, storeAt, storesBelow } from './stores.ts'
+import { MAX_LEVELS, myidFile, resolveInRoot } from './volume-links.ts'
 
 /** The directories that a configuration names, as absolute paths. */
 export interface ConfiguredPaths {
@@ -28,9 +30,6 @@ const CONFIG_DIRECTORIES: readonly string[] = [
   'opt/bitnami/zookeeper/conf',
   'opt/kafka/config',
 ]
-/** How far up from a directory the root of its volume is searched for. */
-const MAX_LEVELS = 5
-const MAX_LINKS = 8
 
 /** Throws `input.missing`, `input.unreadable`, `input.too-long` or `input.no-data-dir`. */
 export function configuredPaths(file: string): ConfiguredPaths {
@@ -140,14 +139,6 @@ export function relocate(path: string, from: string, to: string): string {
   return join(to, relative(from, path))
 }
 
-/** Finds the myid file. Debian's is an absolute link into /etc, which must be followed inside the mounted volume. */
-export function myidFile(dataDir: string): string {
-  const file = join(dataDir, 'myid')
-  if (linkTarget(file) === undefined) return file
-  const targets = ancestors(dataDir, MAX_LEVELS).map((root) => resolveInRoot(root, relative(root, file)))
-  return targets.find(existsSync) ?? file
-}
-
 /** Lists the directories in which `file` is at a conventional location. */
 function rootsOf(file: string): readonly string[] {
   const directory = dirname(file)
@@ -166,27 +157,4 @@ function configsIn(root: string): readonly ConfiguredPaths[] {
     .flatMap((directory) => CONFIG_NAMES.map((name) => join(directory, name)))
     .filter((file) => existsSync(file) && statOf(file)?.isFile())
   return files.map((file) => unlessError('input', () => configuredPaths(file))).filter((paths) => paths !== undefined)
-}
-
-/** Follows symbolic links as if `root` were the root of the file system. */
-function resolveInRoot(root: string, path: string): string {
-  const parts = path.split('/')
-  let current = root
-  let links = 0
-  while (parts.length > 0) {
-    const next = join(current, parts.shift()!)
-    const target = links < MAX_LINKS ? linkTarget(next) : undefined
-    if (target === undefined) {
-      current = next
-      continue
-    }
-    links++
-    if (isAbsolute(target)) current = root
-    parts.unshift(...target.split('/'))
-  }
-  return current
-}
-
-function linkTarget(path: string): string | undefined {
-  return attempt(() => readlinkSync(path))
 }

@@ -1,4 +1,9 @@
-/* Finds the dataDir from a named directory: the dataDir itself, its dataLogDir, or a volume that contains both. */
+/*
+ * Finds the dataDir from a named directory: the dataDir itself, its dataLogDir, or a volume that contains both. A store
+ * is a directory with the listing of its snapshots and logs. A pair is the data store of one server and, if one was
+ * found, its separate log store.
+ */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { foreignError, foreignProduct } from '../file-kind.ts'
@@ -29,22 +34,33 @@ export function locateDataDir(
   logDir: string | undefined,
 ): Located {
   const store = storeAt(directory)
-  const asGiven: Located = { data: store, log: undefined, candidates: [], dataDir: given(store.root, ARGUMENT) }
-  if (logDir !== undefined && isSamePath(storeAt(logDir).root, store.root)) return asGiven
+  if (logDir !== undefined && isSamePath(storeAt(logDir).root, store.root)) return asGiven(store)
 
   const effectiveConfig = config ?? configIfInDoubt(store)
   if (effectiveConfig !== undefined && isSamePath(effectiveConfig.dataDir, store.root)) {
     const pair = pairOf(store)
     // The configuration outranks a pairing that takes this directory for the dataLogDir.
-    return pair.data === store ? { ...asGiven, ...pair } : asGiven
+    return pair.data === store ? { ...asGiven(store), ...pair } : asGiven(store)
   }
 
   const serverInVolume = isDataDirectory(store) ? undefined : searchVolume(store, logDir)
   if (serverInVolume !== undefined) return serverInVolume
   // With --log-dir naming another directory, this one cannot be the dataLogDir.
-  if (logDir !== undefined) return asGiven
+  if (logDir !== undefined) return asGiven(store)
+  return locateByPairing(store, config, effectiveConfig)
+}
 
-  const pair = configuredPair(store, config) ?? pairOf(store)
+function asGiven(store: Store): Located {
+  return { data: store, log: undefined, candidates: [], dataDir: given(store.root, ARGUMENT) }
+}
+
+/** Decides whether the store is the dataDir of its server or the dataLogDir, whose dataDir may remain unknown. */
+function locateByPairing(
+  store: Store,
+  explicitConfig: ConfiguredPaths | undefined,
+  effectiveConfig: ConfiguredPaths | undefined,
+): Located {
+  const pair = configuredPair(store, explicitConfig) ?? pairOf(store)
   const isLogDirOfPair = pair.data !== store
   if (isLogDirOfPair) {
     return {
@@ -54,9 +70,9 @@ export function locateDataDir(
     }
   }
 
-  const doubt = whyConfiguredAsLogDir(store, config) ?? whyLikelyLogDir(pair, effectiveConfig)
+  const doubt = whyConfiguredAsLogDir(store, explicitConfig) ?? whyLikelyLogDir(pair, effectiveConfig)
   if (doubt !== undefined) return { ...pair, dataDir: unknown(store.root, doubt) }
-  return { ...asGiven, ...pair }
+  return { ...asGiven(store), ...pair }
 }
 
 /** A configuration is searched for only if the files do not already identify a dataDir. */

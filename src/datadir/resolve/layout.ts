@@ -5,19 +5,17 @@
  * remains undetermined is reported as unknown. No snapshot or log is opened.
  */
 
-import { basename, dirname, join } from 'node:path'
+import { join } from 'node:path'
 import type { JvmEnv } from '../../config/jvm-env.ts'
 import { isReadOnly } from '../../io/mounts.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { isServerFileName, rejectForeignFile } from '../file-kind.ts'
-import { isConfigName, isMemberFile } from '../names.ts'
-import { type ConfiguredPaths, configDirectory, configIn, configuredPaths, dataDirNear, findConfig } from './configs.ts'
+import { classifyArguments } from './arguments.ts'
+import { type ConfiguredPaths, dataDirNear, findConfig } from './configs.ts'
 import { type Located, locateDataDir } from './data-dir.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from './fact.ts'
 import { locateLogDir } from './log-dir.ts'
 import { isSeparateLogDir } from './pairs.ts'
-import { isSamePath, type Store, statOrThrow, storeAt, VERSION_DIR } from './stores.ts'
+import { isSamePath, type Store, storeAt, VERSION_DIR } from './stores.ts'
 
 export interface LayoutOptions {
   /** A volume, a data directory, its version-2, a file in it, or a configuration. */
@@ -82,10 +80,7 @@ function layoutOf(located: Located, explicitConfig: ConfiguredPaths | undefined,
 
   // A server ignores files next to version-2, but a directory with no sign of a server may be a copy of version-2.
   const snapshots = versionDirectory(data, isInPlace || data.hasMyid)
-  const isConfiguredLogDir = options.logDir === undefined && dataLogDir.value === config?.dataLogDir
-  const logs = isSamePath(dataLogDir.value, data.root)
-    ? snapshots
-    : versionDirectory(storeAt(options.logDir ?? dataLogDir.value), isConfiguredLogDir)
+  const logs = isSamePath(dataLogDir.value, data.root) ? snapshots : separateLogs(dataLogDir.value, config, options)
 
   const candidates = located.candidates.map(({ root }) => root)
   const hasUnusedLogs = options.logDir === undefined && logs === snapshots && (located.log?.logs.length ?? 0) > 0
@@ -101,56 +96,6 @@ function layoutOf(located: Located, explicitConfig: ConfiguredPaths | undefined,
     candidates,
     unusedLogs: hasUnusedLogs ? located.log?.path : undefined,
   }
-}
-
-/** At least one of the two is set. */
-interface ClassifiedArguments {
-  readonly directory: string | undefined
-  readonly explicitConfig: ConfiguredPaths | undefined
-}
-
-function classifyArguments({ directory, config }: LayoutOptions): ClassifiedArguments {
-  if (directory === undefined || directory === config) {
-    if (config !== undefined) return { directory: undefined, explicitConfig: namedConfig(config) }
-    throw new ZkopsError(
-      'usage',
-      'no data directory specified: pass it as the argument, or pass the zoo.cfg with --config',
-      { missing: 'files' },
-    )
-  }
-
-  if (statOrThrow(directory).isDirectory()) {
-    if (config !== undefined) return { directory, explicitConfig: namedConfig(config) }
-    // A directory such as /etc/zookeeper stands for the configuration in it.
-    const containedConfig = configDirectory(directory)
-    if (containedConfig !== undefined) return { directory: undefined, explicitConfig: containedConfig }
-    return { directory, explicitConfig: undefined }
-  }
-
-  // A file such as myid or a snapshot stands for its directory.
-  if (isMemberFile(directory) || isServerFileName(basename(directory))) {
-    return { directory: dirname(directory), explicitConfig: config === undefined ? undefined : namedConfig(config) }
-  }
-  return { directory: undefined, explicitConfig: configArgument(directory) }
-}
-
-/** Reads an argument that is neither a directory nor one of a server's data files as a configuration. */
-function configArgument(file: string): ConfiguredPaths {
-  rejectForeignFile(file)
-  try {
-    return configuredPaths(file)
-  } catch (error) {
-    if (!isCode(error, 'input.no-data-dir', 'input.too-long') || isConfigName(file)) throw error
-    throw new ZkopsError('input.not-a-directory', `${file} is neither a directory nor a zoo.cfg that sets dataDir`, {
-      file,
-      hint: 'Pass a data directory, a volume or archive that contains one, or a zoo.cfg. For a server log, run zkops diagnose.',
-    })
-  }
-}
-
-/** Reads a configuration, or the one in a directory. */
-export function namedConfig(path: string): ConfiguredPaths {
-  return configuredPaths(statOrThrow(path).isDirectory() ? (configIn(path) ?? join(path, 'zoo.cfg')) : path)
 }
 
 /**
@@ -171,6 +116,12 @@ function locateConfigured(config: ConfiguredPaths): Located {
 function versionDirectory(store: Store, isServerDirectory: boolean): string {
   const isCopy = !isServerDirectory && store.snapshots.length + store.logs.length > 0
   return store.isVersioned || isCopy ? store.path : join(store.root, VERSION_DIR)
+}
+
+/** The directory from which logs are read if dataLogDir differs from dataDir. */
+function separateLogs(dataLogDir: string, config: ConfiguredPaths | undefined, { logDir }: LayoutOptions): string {
+  const isConfigured = logDir === undefined && dataLogDir === config?.dataLogDir
+  return versionDirectory(storeAt(logDir ?? dataLogDir), isConfigured)
 }
 
 function configFact(config: ConfiguredPaths | undefined, isExplicit: boolean): Fact<string | null> {

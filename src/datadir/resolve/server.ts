@@ -13,11 +13,12 @@ import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { Int } from '../../support/json-types.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import type { Role } from '../startup/settings.ts'
-import { myidFile, relocate } from './configs.ts'
+import { relocate } from './configs.ts'
 import { type Fact, given, inferred, unknown } from './fact.ts'
 import type { Layout } from './layout.ts'
 import { inferReleases } from './releases.ts'
 import { statOf, storeAt } from './stores.ts'
+import { myidFile } from './volume-links.ts'
 
 export interface ServerOptions {
   readonly server?: string | undefined

@@ -2,8 +2,9 @@
 
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
-import { type AccessVerdict, judgeReads, judgeWrites, type StartEvidence } from '../../datadir/access/obstacles.ts'
+import { type AccessVerdict, judgeReads, judgeWrites } from '../../datadir/access/obstacles.ts'
 import { accessCommands } from '../../datadir/access/remedies.ts'
+import type { StartEvidence } from '../../datadir/access/start-evidence.ts'
 import { mixedDirectories } from '../../datadir/startup/directory-checks.ts'
 import { type DirectoryListing, logsIn, snapshotsIn } from '../../datadir/startup/listing.ts'
 import { directoriesByUse, loaderSettings, needsSnapshot, type Role } from '../../datadir/startup/settings.ts'

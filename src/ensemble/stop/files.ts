@@ -7,7 +7,7 @@
 
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
-import { type DataFile, filesOf } from '../../datadir/access/obstacles.ts'
+import { type DataFile, filesOf } from '../../datadir/access/start-evidence.ts'
 import { zxidFromName } from '../../datadir/names.ts'
 import { loaderSettings } from '../../datadir/startup/settings.ts'
 import { counterOf, follows } from '../../formats/zxid.ts'

@@ -6,9 +6,10 @@
  *   id                                       the content of myid follows
  *   files                                    "SIZE MODIFIED UID:GID:MODE:USER:NAME" for each file of version-2
  */
-import type { DataFile } from '../../datadir/access/obstacles.ts'
+
 import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.ts'
 import { reservedBytesFor } from '../../datadir/access/space.ts'
+import type { DataFile } from '../../datadir/access/start-evidence.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { Directory, DiskUsage } from './model.ts'
 import { inodeOf, type Permissions } from './permissions.ts'

@@ -1,7 +1,8 @@
 /* The results of surveying a member's host. A value that could not be read is undefined or has an error status. */
-import type { DataDirectory, DiskSpace } from '../../datadir/access/obstacles.ts'
+
 import type { Inode, Permission } from '../../datadir/access/permissions.ts'
 import type { ServerUser } from '../../datadir/access/server-user.ts'
+import type { DataDirectory, DiskSpace } from '../../datadir/access/start-evidence.ts'
 import type { Installation } from '../installation/model.ts'
 
 export type ProcessState = 'running' | 'suspended' | 'absent' | 'unknown'

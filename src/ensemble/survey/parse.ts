@@ -15,8 +15,8 @@
  *   listing DIRECTORY                            the output of ls
  */
 
+import { accountFromId } from '../../datadir/access/parse-credentials.ts'
 import { READ } from '../../datadir/access/permissions.ts'
-import { accountFromId } from '../../datadir/access/server-user.ts'
 import { InstallationRecord } from '../../datadir/installation/record.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'

@@ -9,6 +9,8 @@
  *   acls          the lines of ls -l for the paths that have an ACL
  *   grants ID     "RIGHTS PATH" for the exec user's access in the server's namespace, as an octal digit
  */
+
+import { accountFromId, credentialsOf } from '../../datadir/access/parse-credentials.ts'
 import {
   type FileSystemView,
   type Inode,
@@ -16,13 +18,7 @@ import {
   permissionOf,
   WRITE,
 } from '../../datadir/access/permissions.ts'
-import {
-  accountFromId,
-  credentialsOf,
-  type ServerUser,
-  type ServiceEvidence,
-  serverUserOf,
-} from '../../datadir/access/server-user.ts'
+import { type ServerUser, type ServiceEvidence, serverUserOf } from '../../datadir/access/server-user.ts'
 import { HOST, type InstallationRecord, serviceOf } from '../../datadir/installation/record.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 

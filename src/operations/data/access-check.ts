@@ -1,8 +1,9 @@
 /* The check of the server's user and disks, for the commands that do not run the whole doctor. */
 import { DEFAULT_RELEASE_LINE, releaseOf } from '../../config/release.ts'
+import { obstacleFindings } from '../../datadir/access/access-findings.ts'
 import { type LocalAccess, localAccess } from '../../datadir/access/local.ts'
 import { judgeStart, type Obstacle } from '../../datadir/access/obstacles.ts'
-import { accessCommands, obstacleFindings } from '../../datadir/access/remedies.ts'
+import { accessCommands } from '../../datadir/access/remedies.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { storeAt } from '../../datadir/resolve/stores.ts'
 import type { Check } from '../../support/change.ts'

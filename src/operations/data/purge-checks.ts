@@ -3,7 +3,7 @@
 import { basename } from 'node:path'
 import { type LogFile, logsFrom, rootOf, type SnapshotFile } from '../../datadir/data-files.ts'
 import { directoryArguments } from '../../datadir/disk-full.ts'
-import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
+import { GAP_CODES } from '../../datadir/read/order-findings.ts'
 import { blankError, isBlank } from '../../datadir/resolve/blank.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { unknownRefusal } from '../../datadir/resolve/layout-findings.ts'

@@ -2,7 +2,7 @@
 
 import type { LogFile, SnapshotFile } from '../../datadir/data-files.ts'
 import { type ExaminedSnapshot, examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
-import { GAP_CODES } from '../../datadir/read/zxid-order.ts'
+import { GAP_CODES } from '../../datadir/read/order-findings.ts'
 import { zxidAtTime } from '../../datadir/startup/zxid-times.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'

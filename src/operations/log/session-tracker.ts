@@ -1,6 +1,6 @@
 /* Summarizes one session: its start, its end, its transactions and its ephemeral znodes. */
 
-import { type Ephemeral, type TxnPoint, trackEphemerals } from '../../datadir/history/ephemerals.ts'
+import { type Ephemeral, EphemeralTracker, type TxnPoint } from '../../datadir/history/ephemerals.ts'
 import { emptyResultFinding, type HistoryRange, omittedFinding } from '../../datadir/history/read-history.ts'
 import type { RecordLocation } from '../../datadir/history/watched-znodes.ts'
 import { type SessionEnd, sessionEnd } from '../../datadir/history/znode-events.ts'
@@ -9,7 +9,6 @@ import type { Txn } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 
-type EphemeralTracker = ReturnType<typeof trackEphemerals>
 type LocatedTxn = TxnPoint & RecordLocation
 
 export interface SessionSummary extends HistoryRange {
@@ -50,7 +49,7 @@ export class SessionTracker {
 
   constructor(session: bigint) {
     this.#session = session
-    this.#ephemeralTracker = trackEphemerals(session, MAX_LISTED)
+    this.#ephemeralTracker = new EphemeralTracker(session, MAX_LISTED)
     this.ephemerals = this.#ephemeralTracker.living
   }
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { accountFromId, credentialsOf } from '../../../src/datadir/access/parse-credentials.ts'
 import { permissionOf, READ } from '../../../src/datadir/access/permissions.ts'
-import { accountFromId, credentialsOf, serverUserOf } from '../../../src/datadir/access/server-user.ts'
+import { serverUserOf } from '../../../src/datadir/access/server-user.ts'
 
 /** Converts "UID GID MODE". */
 function inode(text, hasAcl = false) {

@@ -1,6 +1,6 @@
 /* Reports what the check of permissions assumed about the server's user and mounts. */
 
-import { readOnlyFinding } from '../../../datadir/access/remedies.ts'
+import { readOnlyFinding } from '../../../datadir/access/access-findings.ts'
 import { isAssumedRoot } from '../../../datadir/access/server-user.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'

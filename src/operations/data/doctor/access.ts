@@ -1,10 +1,11 @@
 /* Applies the verdict on the server's user and disks (datadir/access/) to a simulated start. */
 
 import { basename, dirname } from 'node:path'
-import { isGranted } from '../../../datadir/access/local.ts'
+import { obstacleFindings, unknownUser } from '../../../datadir/access/access-findings.ts'
+import { isGranted } from '../../../datadir/access/local-files.ts'
 import type { Obstacle } from '../../../datadir/access/obstacles.ts'
 import { READ } from '../../../datadir/access/permissions.ts'
-import { type AccessFix, accessFixes, obstacleFindings, unknownUser } from '../../../datadir/access/remedies.ts'
+import { type AccessFix, accessFixes } from '../../../datadir/access/remedies.ts'
 import { isAssumedRoot, type ServerUser } from '../../../datadir/access/server-user.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from '../../../datadir/resolve/fact.ts'
 import { unknownFinding } from '../../../datadir/resolve/findings.ts'

@@ -4,11 +4,13 @@
  */
 
 import { localAccess } from '../../../datadir/access/local.ts'
-import { type AccessVerdict, type DataDirectory, judgeStart, type Obstacle } from '../../../datadir/access/obstacles.ts'
+import { type AccessVerdict, judgeStart, type Obstacle } from '../../../datadir/access/obstacles.ts'
 import { type Permission, READ } from '../../../datadir/access/permissions.ts'
 import type { ServerUser } from '../../../datadir/access/server-user.ts'
-import { isInstalledConfig, myidFile } from '../../../datadir/resolve/configs.ts'
+import type { DataDirectory } from '../../../datadir/access/start-evidence.ts'
+import { isInstalledConfig } from '../../../datadir/resolve/configs.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
+import { myidFile } from '../../../datadir/resolve/volume-links.ts'
 import { treeSizeOf } from '../../../datadir/startup/heap.ts'
 import { SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'

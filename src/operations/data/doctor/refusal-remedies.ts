@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs'
 import { DEFAULT_RELEASE_LINE, isSince } from '../../../config/release.ts'
-import { myidFile } from '../../../datadir/resolve/configs.ts'
+import { myidFile } from '../../../datadir/resolve/volume-links.ts'
 import { heapFlag, treeSizeOf } from '../../../datadir/startup/heap.ts'
 import { isDirectorySync } from '../../../datadir/startup/listing.ts'
 import { DAMAGED_LOGS, type Refusal, SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'

@@ -1,6 +1,6 @@
 /* Causes snapshots until a simulated start shows that each member's files have what it serves. */
 
-import { filesOf } from '../../../datadir/access/obstacles.ts'
+import { filesOf } from '../../../datadir/access/start-evidence.ts'
 import type { SessionAccess } from '../../../ensemble/session.ts'
 import {
   isServing,

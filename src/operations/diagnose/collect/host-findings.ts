@@ -2,9 +2,10 @@
 
 import { posix } from 'node:path'
 import { DEFAULT_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
+import { assumptionFindings, obstacleFindings } from '../../../datadir/access/access-findings.ts'
 import { type ListedDirectories, parseListing } from '../../../datadir/access/ls-listing.ts'
 import { judgeStart } from '../../../datadir/access/obstacles.ts'
-import { accessCommands, assumptionFindings, obstacleFindings } from '../../../datadir/access/remedies.ts'
+import { accessCommands } from '../../../datadir/access/remedies.ts'
 import { numberIn } from '../../../datadir/startup/epoch/files.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'

@@ -1,6 +1,7 @@
 /* A cursor over the records of one member's logs, for `log diff`. */
 
 import { listLogs, versionDirectoryIn } from '../../../datadir/data-files.ts'
+import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
 import {
   type LogBatch,
   type LogDone,
@@ -9,7 +10,7 @@ import {
   type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
 import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
-import { GAP_CODES, type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
+import { type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'

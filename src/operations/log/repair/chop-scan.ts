@@ -5,8 +5,9 @@
  */
 
 import { makeLogName } from '../../../datadir/names.ts'
+import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
 import type { LogBatch, LogDone } from '../../../datadir/read/read-logs.ts'
-import { GAP_CODES, orderCheck } from '../../../datadir/read/zxid-order.ts'
+import { orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { recordBytes, recordOffset, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { hex64 } from '../../../support/bigint.ts'

@@ -5,9 +5,10 @@
 
 import { join } from 'node:path'
 import { directoryChange } from '../../../datadir/directory-change.ts'
-import { accessOf, fillDirectory, type NewDirectory } from '../../../datadir/new-directory.ts'
+import { fillDirectory, type NewDirectory } from '../../../datadir/new-directory.ts'
+import { accessOf } from '../../../datadir/output-access.ts'
+import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
-import { GAP_CODES } from '../../../datadir/read/zxid-order.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Change, Check, Plan } from '../../../support/change.ts'

@@ -1,6 +1,6 @@
 import { coverageTracker } from '../../../datadir/read/coverage-tracker.ts'
+import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
 import { copyRecord, type LogBatch, type OpenLogs } from '../../../datadir/read/read-logs.ts'
-import { GAP_CODES } from '../../../datadir/read/zxid-order.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type DumpEnd, type DumpLogOptions, selectRecords } from '../dump.ts'

@@ -1,6 +1,6 @@
 /* Findings that are printed between the records of followed logs. */
 
-import { GAP_CODES } from '../../../datadir/read/zxid-order.ts'
+import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import type { TAIL_FINDINGS } from './findings.ts'

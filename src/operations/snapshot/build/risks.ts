@@ -1,9 +1,10 @@
 /* Finds the reasons why a restored tree may not be the tree at the requested point in time. */
 
-import { highestReflectedZxid, type Restored } from '../../../datadir/read/restore.ts'
+import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
+import type { Restored } from '../../../datadir/read/restore.ts'
+import { highestReflectedZxid } from '../../../datadir/read/restore-candidates.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { treeReach } from '../../../datadir/read/tree-reach.ts'
-import { GAP_CODES } from '../../../datadir/read/zxid-order.ts'
 import { counterOf, epochOf, follows } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'

@@ -1,7 +1,8 @@
 /* Writes a converted snapshot into a new directory, and reads it back before the directory gets its final name. */
 
 import { join } from 'node:path'
-import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
+import { fillDirectory } from '../../../datadir/new-directory.ts'
+import { accessOf } from '../../../datadir/output-access.ts'
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadableSnapshot, ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { compressPieces } from '../../../datadir/write/compress.ts'

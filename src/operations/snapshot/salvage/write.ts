@@ -1,7 +1,8 @@
 /* Writes the data directory of a salvage: the snapshot, myid and the epoch files, and the quarantined data. */
 
 import { join } from 'node:path'
-import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
+import { fillDirectory } from '../../../datadir/new-directory.ts'
+import { accessOf } from '../../../datadir/output-access.ts'
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import type { MemberTextFile } from '../../../datadir/write/member-texts.ts'
