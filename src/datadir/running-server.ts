@@ -10,14 +10,17 @@
  *
  * Without /proc, only the first check works. Only root sees the processes of other users.
  */
+
 import { constants } from 'node:fs'
-import { realpath, stat } from 'node:fs/promises'
+import { realpath } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { findOpenFile, type OpenFile, processIds } from '../io/open-files.ts'
 import { hasTemporaryPath } from '../support/extracted-archives.ts'
 import { hasEnded, processExists, procStat } from '../support/process-identity.ts'
 import { textOrEmpty, textOrEmptySync } from '../support/text-or-empty.ts'
-import { embeddedCandidates, isServerMain, listeningSockets, serverCommand, socketOwnerPid } from './server-process.ts'
+import { clientPorts, parseLooseSettings } from './loose-config.ts'
+import { directoryId, directoryIdsInConfig, directoryIdsOfServer, isAnotherServer } from './process-directories.ts'
+import { embeddedCandidates, listeningSockets, serverCommand } from './server-process.ts'
 
 export interface RunningServer {
   readonly evidence: 'pid-file' | 'open-files' | 'process' | 'port'
@@ -125,7 +128,7 @@ export const CONFIGS_NEARBY = [
 async function byPort(root: string): Promise<RunningServer | undefined> {
   for (const location of CONFIGS_NEARBY) {
     const file = resolve(root, location)
-    const settings = parseSettings(await textOrEmpty(file))
+    const settings = parseLooseSettings(await textOrEmpty(file))
     const directories = [settings.get('dataDir'), settings.get('dataLogDir')]
     const namesRoot = directories.some(
       (directory) => directory !== undefined && resolve(dirname(file), directory) === root,
@@ -139,81 +142,4 @@ async function byPort(root: string): Promise<RunningServer | undefined> {
     }
   }
   return undefined
-}
-
-/** The end of a server entry: ";PORT" or ";HOST:PORT". */
-const ENTRY_CLIENT_PORT = /;(?:.*:)?(\d+)$/
-const MAX_PORT = 65_535
-
-/** Reads the client ports of the member whose data directory is `root` from its configuration. */
-export async function clientPorts(file: string, root: string): Promise<readonly number[]> {
-  const settings = parseSettings(await textOrEmpty(file))
-  const dynamicFile = settings.get('dynamicConfigFile')
-  const members =
-    dynamicFile === undefined ? settings : parseSettings(await textOrEmpty(resolve(dirname(file), dynamicFile)))
-  const dataDir = resolve(dirname(file), settings.get('dataDir') ?? root)
-  // `root` may be the dataLogDir, so the configured dataDir comes first. A moved volume has its myid only in `root`.
-  const myid = ((await textOrEmpty(join(dataDir, 'myid'))) || (await textOrEmpty(join(root, 'myid')))).trim()
-  // Use only this member's entry, because other members may run on the same host.
-  const entryPort = ENTRY_CLIENT_PORT.exec(members.get(`server.${myid}`) ?? '')?.[1]
-  const ports = [settings.get('clientPort'), settings.get('secureClientPort'), entryPort].map(Number)
-  return ports.filter((port) => Number.isInteger(port) && port > 0 && port <= MAX_PORT)
-}
-
-/** A key and a value, separated by "=", ":" or spaces. Comments begin with "#" or "!". */
-const PROPERTY_LINE = /^([^#!=:\s]+)(?:\s*[=:]\s*|\s+)(.*)$/s
-
-function parseSettings(config: string): Map<string, string> {
-  const settings = new Map<string, string>()
-  for (const line of config.split('\n')) {
-    const match = PROPERTY_LINE.exec(line.trim())
-    if (match !== null) settings.set(match[1]!, match[2]!)
-  }
-  return settings
-}
-
-/** Whether the socket's process is visible and is a server that was started with other directories. */
-export async function isAnotherServer(socket: string, root: string): Promise<boolean> {
-  const pid = socketOwnerPid(socket)
-  if (pid === undefined) return false
-  const argv = await serverCommand(pid)
-  if (argv === undefined) return false
-  const serverDirectoryIds = await directoryIdsOfServer(pid, argv)
-  const rootId = await directoryId(root)
-  // An unknown or inaccessible directory may be this one.
-  if (serverDirectoryIds.length === 0 || serverDirectoryIds.includes(undefined)) return false
-  return !serverDirectoryIds.includes(rootId)
-}
-
-/** Identifies the configured directories from the server process's point of view, since it may run in a container. */
-async function directoryIdsOfServer(pid: number, command: readonly string[]): Promise<readonly (string | undefined)[]> {
-  // ZooKeeperServerMain also accepts "PORT DATADIR [TICKTIME [MAXCNXNS]]".
-  const [, dataDir] = command.slice(command.findIndex(isServerMain) + 1)
-  return dataDir === undefined
-    ? directoryIdsInConfig(pid, command.at(-1)!)
-    : [await directoryId(pathForProcess(pid, dataDir))]
-}
-
-async function directoryIdsInConfig(pid: number, config: string): Promise<readonly (string | undefined)[]> {
-  const stats = await stat(pathForProcess(pid, config)).catch(() => undefined)
-  if (!stats?.isFile() || stats.size > MAX_CONFIG_BYTES) return []
-  const settings = parseSettings(await textOrEmpty(pathForProcess(pid, config)))
-  const directories = [settings.get('dataDir'), settings.get('dataLogDir')].filter(
-    (directory) => directory !== undefined,
-  )
-  return Promise.all(directories.map((directory) => directoryId(pathForProcess(pid, directory))))
-}
-
-/** Larger files on a command line, such as jars, are not read as configuration. */
-const MAX_CONFIG_BYTES = 1 << 20
-
-/** The path is not normalized, because ".." has to be resolved after the link in /proc. */
-function pathForProcess(pid: number, path: string): string {
-  return `/proc/${pid}/${path.startsWith('/') ? 'root' : 'cwd'}/${path}`
-}
-
-/** Returns device and inode, which are equal for all paths of a directory; undefined if it is inaccessible. */
-async function directoryId(directory: string): Promise<string | undefined> {
-  const stats = await stat(directory).catch(() => undefined)
-  return stats === undefined ? undefined : `${stats.dev}:${stats.ino}`
 }

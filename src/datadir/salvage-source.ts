@@ -43,33 +43,33 @@ export async function openSalvage(
 ): Promise<SalvageSource> {
   const source = await openSource(file, signal)
   const { sizeBytes } = source
+  const compression = await actualCompression(source, namedCompression)
   const losses: Damages = { breaks: [], damages: [] }
-  const commonFields = { ...losses, sizeBytes }
-  const hasCompressionMagic = source.compression !== 'none'
-  const hasPlainName = namedCompression === null || namedCompression === 'none'
-  // The file is uncompressed if it has no compression magic, and either its name or the snapshot magic confirms that.
-  if (!hasCompressionMagic && (hasPlainName || (await readsSnapshotMagic(source.read)))) {
-    // The check may have consumed the first bytes, so the file is opened again.
-    await source.close()
-    return { ...(await openSource(file, signal)), ...commonFields }
-  }
 
-  // A file without the magic gets here only if its name implies a compression.
-  const compression = hasCompressionMagic ? source.compression : namedCompression!
-  if (hasCompressionMagic && compression === 'gzip') {
+  const hasIntactGzipHeader = source.compression === 'gzip'
+  if (hasIntactGzipHeader) {
     const read = readUntilDamage(source.read, losses, sizeBytes ?? 0)
-    return { ...commonFields, compression, read, close: () => source.close() }
+    return { ...losses, sizeBytes, compression, read, close: () => source.close() }
   }
 
-  // Snappy, and gzip with a damaged header, are decompressed here from the raw bytes.
+  // Any other file is opened again, because it must be read as raw bytes from its start.
   await source.close()
-  const compressedSource = await openAt(file, 0, signal)
-  const pieces = readChunks(compressedSource.read, CHUNK_BYTES)
+  if (compression === 'none') return { ...(await openSource(file, signal)), ...losses, sizeBytes }
+
+  const rawSource = await openAt(file, 0, signal)
+  const pieces = readChunks(rawSource.read, CHUNK_BYTES)
   const read =
     compression === 'gzip'
       ? readUntilDamage(fromChunks(gunzipUntilError(pieces, GZIP_HEADER)), losses, sizeBytes ?? 0)
       : fromChunks(decompressSnappy(pieces, losses))
-  return { ...commonFields, compression, read, close: () => compressedSource.close() }
+  return { ...losses, sizeBytes, compression, read, close: () => rawSource.close() }
+}
+
+/** A magic number outranks the file name. The check may consume the first bytes of `source`. */
+async function actualCompression(source: ByteSource, namedCompression: Compression | null): Promise<Compression> {
+  if (source.compression !== 'none') return source.compression
+  if (namedCompression === null || namedCompression === 'none') return 'none'
+  return (await readsSnapshotMagic(source.read)) ? 'none' : namedCompression
 }
 
 async function readsSnapshotMagic(read: Read): Promise<boolean> {

@@ -10,7 +10,9 @@ import { foreignError, foreignProduct } from '../file-kind.ts'
 import { isConfigName, isMemberFile } from '../names.ts'
 import { type ConfiguredPaths, configReferencing, findConfig, relocate } from './configs.ts'
 import { type Fact, given, inferred, unknown } from './fact.ts'
-import { hasLogName, isSeparateLogDir, type Pair, pairOf, pairStores } from './pairs.ts'
+import { type Pair, pairOf, pairStores } from './pairs.ts'
+import { hasLogName } from './store-names.ts'
+import { isSeparateLogDir } from './store-roles.ts'
 import { hasData, isSamePath, type Store, storeAt, storesBelow, VERSION_DIR } from './stores.ts'
 
 export interface Located extends Pair {

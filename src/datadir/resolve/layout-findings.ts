@@ -4,7 +4,7 @@ import { quoted } from '../../support/shell-words.ts'
 import type { Unknown } from './fact.ts'
 import { unknownFinding } from './findings.ts'
 import type { Layout } from './layout.ts'
-import { isSeparateLogDir } from './pairs.ts'
+import { isSeparateLogDir } from './store-roles.ts'
 import { looksRestored, storeAt } from './stores.ts'
 
 /** Warnings for a read-only command whose result covers only the directories that were found. */

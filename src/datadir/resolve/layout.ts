@@ -14,7 +14,7 @@ import { type ConfiguredPaths, dataDirNear, findConfig } from './configs.ts'
 import { type Located, locateDataDir } from './data-dir.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from './fact.ts'
 import { locateLogDir } from './log-dir.ts'
-import { isSeparateLogDir } from './pairs.ts'
+import { isSeparateLogDir } from './store-roles.ts'
 import { isSamePath, type Store, storeAt, VERSION_DIR } from './stores.ts'
 
 export interface LayoutOptions {

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { type ConfiguredPaths, configReferencing, relocate } from './configs.ts'
 import type { Located } from './data-dir.ts'
 import { type Fact, given, inferred, unknown } from './fact.ts'
-import { isSeparateLogDir } from './pairs.ts'
+import { isSeparateLogDir } from './store-roles.ts'
 import { isSamePath, storeAt } from './stores.ts'
 import { isUnusedRestore } from './unused-restore.ts'
 

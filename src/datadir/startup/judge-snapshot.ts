@@ -4,19 +4,16 @@
  * leak into the next attempt.
  */
 
-import { INT_BYTES } from '../../formats/jute/sizes.ts'
-import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
-import { nodeIndex, nodeKind, pathAt, STAT } from '../../formats/snapshot/node.ts'
 import { NodeChecks } from '../../formats/snapshot/node-checks.ts'
-import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
+import type { SnapshotEnd } from '../../formats/snapshot/scan.ts'
 import { READ_AS_PLAIN, type ServerVerdict, serverVerdict } from '../../formats/snapshot/server.ts'
 import type { SessionTable } from '../../formats/snapshot/sessions.ts'
-import { textOf } from '../../formats/txnlog/filter.ts'
 import type { ByteFix } from '../../formats/txnlog/wrong-byte.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import type { SnapshotFile } from '../data-files.ts'
 import { trueOrphans } from '../read/examine-snapshot.ts'
-import { readSnapshot, type SnapshotDone } from '../read/read-snapshot.ts'
+import { type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from '../read/read-snapshot.ts'
+import { type NodeScan, type OwnedZnode, scanNodes } from './node-scan.ts'
 import type { LoaderSettings } from './settings.ts'
 
 /** The state that earlier failed snapshot loads left in memory. */
@@ -42,12 +39,6 @@ export interface JudgedSnapshot extends ServerVerdict {
   readonly requiredLength?: number | undefined
 }
 
-interface OwnedZnode {
-  readonly offset: number
-  readonly owner: bigint
-  readonly path: string
-}
-
 export interface JudgeOptions extends TaskContext {
   readonly settings: LoaderSettings
   /** Byte corrections to apply while reading, by log file. */
@@ -58,48 +49,21 @@ export interface JudgeOptions extends TaskContext {
   readonly denied?: ReadonlySet<string>
 }
 
-/** The facts about a snapshot's znodes whose effect depends on the server's settings. */
-interface NodeScan {
-  readonly ephemerals: OwnedZnode[]
-  /** The first node with an owner that the server rejects. */
-  invalidOwnerNode: OwnedZnode | undefined
-  /** The offset of the first node with an oversized path or value. */
-  oversizedAt: number | undefined
-  /** The length of the longest path or value. */
-  longest: number
-}
-
 /**
  * Reads the whole snapshot, derives the server's verdict, and collects the state that the server loads before it fails.
  * Throws `input.*` if the snapshot cannot be opened or read.
  */
 export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOptions): Promise<JudgedSnapshot> {
-  const { settings, signal, progress } = options
-  const readOptions = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
-  const checks = new NodeChecks()
-  const leak = emptyLeak()
-  const scan: NodeScan = { ephemerals: [], invalidOwnerNode: undefined, oversizedAt: undefined, longest: 0 }
-  let endPart: SnapshotDone | undefined
-  for await (const part of readSnapshot(snapshot, readOptions)) {
-    if (part.kind === 'sessions') {
-      checks.setSessions(part.sessions)
-      leakSessions(leak, part.sessions)
-    } else if (part.kind === 'nodes') {
-      checks.batch(part)
-      scanNodes(scan, part, settings)
-    } else if (part.kind === 'end') {
-      endPart = part
-    }
-  }
-
+  const { settings } = options
+  const { checks, leak, scan, endPart } = await readContents(snapshot, options)
   const { invalidOwnerNode, oversizedAt, longest } = scan
-  const { end, compression, inputEnd } = endPart!
+  const { end, compression, inputEnd } = endPart
   // A server takes the compression from the file name, so it reads this compressed file as an uncompressed one.
   if (snapshot.namedForm === 'none' && compression !== 'none') {
     return { ...READ_AS_PLAIN, leak: emptyLeak(), nodes: 0 }
   }
 
-  const orphans = await trueOrphans(checks.strays, snapshot, readOptions)
+  const orphans = await trueOrphans(checks.strays, snapshot, readOptionsOf(options))
   const facts = {
     end,
     inputEnd,
@@ -127,19 +91,35 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
   return { ...verdict, leak, nodes: end.nodes, requiredLength }
 }
 
-function scanNodes(scan: NodeScan, batch: NodeBatch, settings: LoaderSettings): void {
-  for (const node of ownedNodes(batch)) {
-    if (isInvalid(node.owner, settings)) scan.invalidOwnerNode ??= node
-    else if (isEphemeral(node.owner, settings)) scan.ephemerals.push(node)
+interface SnapshotContents {
+  readonly checks: NodeChecks
+  /** Has only the sessions. Which ephemerals leak depends on the offset at which loading fails. */
+  readonly leak: Leak
+  readonly scan: NodeScan
+  readonly endPart: SnapshotDone
+}
+
+async function readContents(snapshot: SnapshotFile, options: JudgeOptions): Promise<SnapshotContents> {
+  const checks = new NodeChecks()
+  const leak = emptyLeak()
+  const scan: NodeScan = { ephemerals: [], invalidOwnerNode: undefined, oversizedAt: undefined, longest: 0 }
+  let endPart: SnapshotDone | undefined
+  for await (const part of readSnapshot(snapshot, readOptionsOf(options))) {
+    if (part.kind === 'sessions') {
+      checks.setSessions(part.sessions)
+      leakSessions(leak, part.sessions)
+    } else if (part.kind === 'nodes') {
+      checks.batch(part)
+      scanNodes(scan, part, options.settings)
+    } else if (part.kind === 'end') {
+      endPart = part
+    }
   }
-  for (let row = 0; row < batch.count; row++) {
-    const at = nodeIndex(batch, row)
-    const dataAt = batch.table[row * ROW_WORDS + ROW.dataAt]!
-    const pathLength = batch.view.getInt32(at)
-    const dataLength = batch.view.getInt32(dataAt)
-    scan.longest = Math.max(scan.longest, pathLength, dataLength)
-    if (scan.longest > settings.limit) scan.oversizedAt ??= at + batch.base
-  }
+  return { checks, leak, scan, endPart: endPart! }
+}
+
+function readOptionsOf({ settings, signal, progress }: JudgeOptions): ReadSnapshotOptions {
+  return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
 }
 
 /** The offset of the node at which the server stops loading, or infinity if it reads all of them. */
@@ -161,36 +141,4 @@ function leakEphemerals(leak: Leak, ephemerals: readonly OwnedZnode[], failureOf
     if (offset >= failureOffset) break
     leak.paths.set(owner, (leak.paths.get(owner) ?? new Set()).add(path))
   }
-}
-
-function* ownedNodes(batch: NodeBatch): Generator<OwnedZnode> {
-  const { view, table, count, base } = batch
-  for (let row = 0; row < count; row++) {
-    const at = table[row * ROW_WORDS + ROW.aclAt]! + STAT.ephemeralOwner
-    // Most znodes have no owner, and testing both halves avoids a bigint for them.
-    if (view.getUint32(at) === 0 && view.getUint32(at + INT_BYTES) === 0) continue
-    yield {
-      offset: nodeIndex(batch, row) + base,
-      owner: view.getBigInt64(at),
-      path: textOf(pathAt(batch, row)),
-    }
-  }
-}
-
-/** The highest byte of an owner that has an extended type. The only valid one is TTL. */
-const EXTENDED_TYPE_MARK = 0xffn
-
-/** Whether EphemeralType.get throws for this owner. */
-export function isInvalid(owner: bigint, { extendedTypes }: LoaderSettings): boolean {
-  if (!extendedTypes) return false
-  const highestByte = BigInt.asUintN(64, owner) >> 56n
-  return highestByte === EXTENDED_TYPE_MARK && nodeKind(owner) !== 'ttl'
-}
-
-/** Container and TTL znodes are marked by special owners. A server without these types takes them for session ids. */
-function isEphemeral(owner: bigint, { extendedTypes, newTypes }: LoaderSettings): boolean {
-  const kind = nodeKind(owner)
-  if (kind === 'container') return !newTypes
-  if (kind === 'ttl') return !extendedTypes
-  return true
 }

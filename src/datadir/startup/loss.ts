@@ -18,6 +18,7 @@ import type { Start } from './predict.ts'
 import type { ReadLog } from './replay-logs.ts'
 import { unappliedLosses } from './unapplied-losses.ts'
 import { unreadLogLosses } from './unread-logs.ts'
+import { overlaps, subtractRanges } from './zxid-ranges.ts'
 
 export interface Loss {
   readonly file: string
@@ -46,8 +47,7 @@ export async function lossesOf(start: Start, options: JudgeOptions): Promise<rea
   const isMissing = missingRangeCheck(start, reachedIn)
   const skippedRecords = (start.replayed?.logs ?? []).flatMap((log) => skippedRecordLosses(log, isMissing))
   const droppedRanges = [
-    ...unlistableDirectoryLosses(listings.snapshots),
-    ...(listings.logs.path === listings.snapshots.path ? [] : unlistableDirectoryLosses(listings.logs)),
+    ...distinctListings(listings).flatMap(unlistableDirectoryLosses),
     ...skippedRecords,
     ...gapLosses(start, skippedRecords),
     ...(await unreadLogLosses(start, reachedIn, options)),
@@ -55,6 +55,11 @@ export async function lossesOf(start: Start, options: JudgeOptions): Promise<rea
     ...unreachedSnapshotLosses(start, reachedZxid),
   ]
   return [...droppedRanges, ...(await unappliedLosses(start, droppedRanges, options))]
+}
+
+/** The snapshots and the logs may share one directory. */
+function distinctListings({ snapshots, logs }: Start['listings']): readonly DirectoryListing[] {
+  return logs.path === snapshots.path ? [snapshots] : [snapshots, logs]
 }
 
 function unlistableDirectoryLosses({ path, state, names }: DirectoryListing): readonly Loss[] {
@@ -65,42 +70,41 @@ function unlistableDirectoryLosses({ path, state, names }: DirectoryListing): re
 
 const NO_LOCATION = { offset: null, bytes: null } as const
 
-/** The reason given for records that no log contains any more. */
-const DESTROYED = 'these records are destroyed, so a server stops reading the log here'
-
-/** Reports the records after the point where the server stops reading a log, unless another log supplied them. */
+/**
+ * Reports what follows the point where the server stops reading a log, unless another log supplied it. Such a log
+ * consists of the records that were read, damaged bytes, and further intact records.
+ */
 function skippedRecordLosses({ log, end, tail, lastZxid }: ReadLog, isMissing: IsMissing): readonly Loss[] {
   if (end.kind !== 'records' || tail !== 'damaged') return []
-  const intactRecords = intactRecordsAfter(end)
-  if (intactRecords === null) return []
-  const { first, last, records } = intactRecords
-  const { offset, bytes } = end
-  const firstUnread = lastZxid === null ? log.nameZxid : lastZxid + 1n
+  const intact = intactRecordsAfter(end)
+  if (intact === null) return []
+
   const losses: Loss[] = []
-  // The log consists of the records that were read, damaged bytes, and the intact records `first` to `last`. Zxids are
-  // consecutive only within an epoch, so only there does a jump show what the damaged bytes held.
-  const hasDestroyedRecords =
-    intactRecords.offset > offset && firstUnread < first && epochOf(firstUnread) === epochOf(first)
-  if (hasDestroyedRecords && isMissing(firstUnread, first - 1n)) {
+  const damagedBytes = intact.offset - end.offset
+  const firstUnread = lastZxid === null ? log.nameZxid : lastZxid + 1n
+  // Zxids are consecutive only within an epoch, so only there does a jump show what the damaged bytes held.
+  const jumpsWithinEpoch = firstUnread < intact.first && epochOf(firstUnread) === epochOf(intact.first)
+  if (damagedBytes > 0 && jumpsWithinEpoch && isMissing(firstUnread, intact.first - 1n)) {
     losses.push({
       file: log.file,
-      offset,
-      bytes: intactRecords.offset - offset,
-      ...span(firstUnread, first - 1n),
+      offset: end.offset,
+      bytes: damagedBytes,
+      ...span(firstUnread, intact.first - 1n),
       silent: true,
-      why: DESTROYED,
+      why: 'these records are destroyed, so a server stops reading the log here',
     })
   }
-  if (isMissing(first, last)) {
-    const why = 'a server stops reading the log before these intact records and continues with the next file'
-    const range = {
-      offset: intactRecords.offset,
-      bytes: bytes - intactRecords.offset,
-      records,
-      firstZxid: first,
-      lastZxid: last,
-    }
-    losses.push({ file: log.file, ...range, silent: true, why })
+  if (isMissing(intact.first, intact.last)) {
+    losses.push({
+      file: log.file,
+      offset: intact.offset,
+      bytes: end.bytes - intact.offset,
+      records: intact.records,
+      firstZxid: intact.first,
+      lastZxid: intact.last,
+      silent: true,
+      why: 'a server stops reading the log before these intact records and continues with the next file',
+    })
   }
   return losses
 }
@@ -116,40 +120,21 @@ function missingRangeCheck({ replayed, picked }: Start, reachedIn: ReachedIn): I
   return (first, last) => {
     if (last <= snapshotZxid) return false
     if (last > reachedIn(last)) return true
-    return (replayed?.gaps ?? []).some((gap) => gap.first <= last && first <= gap.last)
+    return (replayed?.gaps ?? []).some((gap) => overlaps(gap, { first, last }))
   }
 }
 
 /** Reports the gaps, excluding the ranges that `skippedRecords` already covers. */
 function gapLosses({ replayed }: Start, skippedRecords: readonly Loss[]): readonly Loss[] {
+  const coveredRanges = skippedRecords.map(({ firstZxid, lastZxid }) => ({ first: firstZxid!, last: lastZxid! }))
   return (replayed?.gaps ?? []).flatMap(({ first, last, file, offset, atStart }) => {
     const why = atStart
       ? 'transactions between the snapshot and the first record of the logs are missing'
       : 'transactions are missing before this record'
-    return subtractRanges({ first, last }, skippedRecords).map((range): Loss => {
+    return subtractRanges({ first, last }, coveredRanges).map((range): Loss => {
       return { file, offset, bytes: 0, ...span(range.first, range.last), silent: true, why }
     })
   })
-}
-
-interface Range {
-  readonly first: bigint
-  readonly last: bigint
-}
-
-/** All ranges are inclusive: 1 to 9 without 4 to 6 leaves 1 to 3 and 7 to 9. Each of `covered` must have both zxids. */
-function subtractRanges(range: Range, covered: readonly Loss[]): readonly Range[] {
-  let remaining: readonly Range[] = [range]
-  for (const { firstZxid, lastZxid } of covered) {
-    remaining = remaining.flatMap(({ first, last }) => {
-      if (lastZxid! < first || firstZxid! > last) return [{ first, last }]
-      return [
-        { first, last: firstZxid! - 1n },
-        { first: lastZxid! + 1n, last },
-      ].filter((part) => part.first <= part.last)
-    })
-  }
-  return remaining
 }
 
 function span(first: bigint, last: bigint): Pick<Loss, 'records' | 'firstZxid' | 'lastZxid'> {
@@ -173,8 +158,7 @@ function misnamedSnapshotLosses({ picked }: Start): readonly Loss[] {
 }
 
 function unreachedSnapshotLosses(start: Start, reachedZxid: bigint): readonly Loss[] {
-  const { snapshots, logs } = start.listings
-  const files = [...snapshotFilesIn(snapshots), ...(logs.path === snapshots.path ? [] : snapshotFilesIn(logs))]
+  const files = distinctListings(start.listings).flatMap(snapshotFilesIn)
   return files.flatMap(({ file, nameZxid }) => {
     if (nameZxid <= reachedZxid || nameZxid < 0n) return []
     const why = `a snapshot was taken at ${hex64(nameZxid)}, but startup reaches only ${hex64(reachedZxid)}`

@@ -41,11 +41,7 @@ export async function missingLogs(
   const isNewServer = zxid === 0n && logDirState === 'there' && currentEpoch <= 1n
   if (isNewServer) return { findings: [], losses: [] }
 
-  if (isUnusedRestore(storeAt(serverPaths.dataDir))) {
-    const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
-    const remedy = 'If the server has a separate dataLogDir, start it with an empty one.'
-    return { findings: [{ ...dataFinding('data.no-logs', 'info', message, { file, zxid }), remedy }], losses: [] }
-  }
+  if (isUnusedRestore(storeAt(serverPaths.dataDir))) return { findings: [unusedRestoreFinding(file, zxid)], losses: [] }
 
   // Only logged transactions or a snapshot sync advance the zxid. Without a sync, an older snapshot proves that there
   // were logs.
@@ -53,21 +49,39 @@ export async function missingLogs(
   const areLogsLost = hasOlderSnapshot && !mayHaveSynced(serverPaths) && !(await wereQuarantined())
   // A server creates version-2 in its dataLogDir, so a missing one suggests a disk that is not mounted.
   const severity = areLogsLost || logDirState !== 'there' ? 'error' : 'warning'
-  const restoreNote = hasOlderSnapshot ? '' : '. That is expected for a snapshot that was built or restored'
-  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}${restoreNote}`
-
-  const why = `the server has logged transactions, but no log is left: any write after ${hex64(zxid)} is lost`
-  const unknownExtent = { offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null }
-  const lostLogsRemedy = mayHaveSynced(serverPaths) ? memberRemedy(serverPaths) : DATA_FINDINGS['data.no-logs'].remedy
-  const remedy = hasOlderSnapshot
-    ? lostLogsRemedy
-    : `${BUILT_SNAPSHOT_ADVICE} For a server's own snapshot: ${lostLogsRemedy}`
+  const { message, remedy } = describeMissingLogs(zxid, hasOlderSnapshot, serverPaths)
+  // A loss is claimed only if nothing about the server's layout is unknown, such as its dataLogDir.
+  const isLossCertain = areLogsLost && serverPaths.layout.unknowns.length === 0
   return {
     findings: [dataFinding('data.no-logs', severity, message, { file, zxid, remedy })],
-    // A loss is claimed only if nothing about the server's layout is unknown, such as its dataLogDir.
-    losses:
-      areLogsLost && serverPaths.layout.unknowns.length === 0 ? [{ file, ...unknownExtent, silent: true, why }] : [],
+    losses: isLossCertain ? [lossOfAllLogs(file, zxid)] : [],
   }
+}
+
+function unusedRestoreFinding(file: string, zxid: bigint): Finding {
+  const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
+  const remedy = 'If the server has a separate dataLogDir, start it with an empty one.'
+  return { ...dataFinding('data.no-logs', 'info', message, { file, zxid }), remedy }
+}
+
+function describeMissingLogs(
+  zxid: bigint,
+  hasOlderSnapshot: boolean,
+  serverPaths: ServerPaths,
+): { readonly message: string; readonly remedy: string } {
+  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}`
+  const remedy = mayHaveSynced(serverPaths) ? memberRemedy(serverPaths) : DATA_FINDINGS['data.no-logs'].remedy
+  if (hasOlderSnapshot) return { message, remedy }
+  return {
+    message: `${message}. That is expected for a snapshot that was built or restored`,
+    remedy: `${BUILT_SNAPSHOT_ADVICE} For a server's own snapshot: ${remedy}`,
+  }
+}
+
+/** Without any log, the extent of the loss is unknown. */
+function lossOfAllLogs(file: string, zxid: bigint): Loss {
+  const why = `the server has logged transactions, but no log is left: any write after ${hex64(zxid)} is lost`
+  return { file, offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null, silent: true, why }
 }
 
 /** A member that is restored from a backup on its own cannot rejoin, so it gets its data from the leader. */

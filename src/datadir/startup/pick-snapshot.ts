@@ -17,14 +17,8 @@ import type { Tree } from '../../tree/tree.ts'
 import { DENIED, snapshotSkipReason } from '../candidate-snapshot.ts'
 import type { NamedSnapshot, SnapshotFile } from '../data-files.ts'
 import { decompressedBytes, startReading } from '../read/decompressed.ts'
-import {
-  emptyLeak,
-  isInvalid,
-  type JudgedSnapshot,
-  type JudgeOptions,
-  judgeSnapshot,
-  type Leak,
-} from './judge-snapshot.ts'
+import { emptyLeak, type JudgedSnapshot, type JudgeOptions, judgeSnapshot, type Leak } from './judge-snapshot.ts'
+import { isInvalidOwner } from './node-scan.ts'
 import { ROOT_QUOTA } from './path-refusal.ts'
 import type { LoaderSettings } from './settings.ts'
 
@@ -184,7 +178,7 @@ function hasNullAclField(tree: Tree): boolean {
 function hasInvalidOwner(tree: Tree, settings: LoaderSettings): boolean {
   if (!settings.extendedTypes || tree.counts().ephemerals === 0) return false
   for (const row of tree.kernel.rows()) {
-    if (isInvalid(tree.kernel.ownerOf(row), settings)) return true
+    if (isInvalidOwner(tree.kernel.ownerOf(row), settings)) return true
   }
   return false
 }

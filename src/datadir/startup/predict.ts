@@ -10,25 +10,29 @@
 
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { hasBehavior } from '../../config/patch-releases.ts'
 import { isSince } from '../../config/release.ts'
 import { loadFresh } from '../../tree/fresh.ts'
 import { createTree, type Tree } from '../../tree/tree.ts'
-import { snapshotSkipReason } from '../candidate-snapshot.ts'
-import type { NamedSnapshot } from '../data-files.ts'
 import { makeSnapshotName } from '../names.ts'
 import { endDeadSessions } from './dead-sessions.ts'
 import { directoryRefusal } from './directory-checks.ts'
 import { readEpochFiles } from './epoch/files.ts'
-import { type EpochStart, epochRulesOf, type RefusedEpoch, simulateEpochCheck } from './epoch/start.ts'
-import type { JudgeOptions, Leak } from './judge-snapshot.ts'
-import { findOversized, type Oversized } from './length-limit.ts'
+import { type EpochStart, epochRulesOf, simulateEpochCheck } from './epoch/start.ts'
+import type { JudgeOptions } from './judge-snapshot.ts'
 import { type DirectoryListing, isDirectorySync, listDirectory, logsIn, type NamedLog, snapshotsIn } from './listing.ts'
 import type { Refusal } from './log-refusals.ts'
+import { findOversized, type Oversized } from './oversized.ts'
 import { type Picked, pickSnapshot } from './pick-snapshot.ts'
 import { type Replayed, replayLogs } from './replay-logs.ts'
 import type { ServerPaths } from './server-paths.ts'
 import { type LoaderSettings, needsSnapshot } from './settings.ts'
+import {
+  blockedSnapshotRefusal,
+  epochRefusal,
+  noSnapshotRefusal,
+  overflowRefusal,
+  snapshotRefusal,
+} from './start-refusals.ts'
 import { NO_RISKS, type TreeRisks, treeRisks } from './tree-risks.ts'
 
 /** The outcome of a simulated start, with all intermediate results. */
@@ -52,10 +56,16 @@ export interface Start {
   readonly risks: TreeRisks
 }
 
+/** A start that has succeeded or failed, before the further analyses. */
 type LoadOutcome = Omit<Start, 'oversized' | 'risks'>
 
+/** The intermediate results of a start that is under way. A step that has not been reached has null. */
+type PartialStart = Pick<Start, 'tree' | 'listings' | 'logs' | 'picked' | 'replayed' | 'epochs'>
+
+/** A start that has got past the selection of a snapshot. */
+type PickedStart = PartialStart & { readonly picked: Picked }
+
 const NOTHING_DELETED = { ephemerals: 0, leaked: 0, ttls: 0 } as const
-const REFUSED = { lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
 
 /** `skippedSnapshot` is a snapshot file to treat as absent. */
 export async function predictStart(
@@ -86,18 +96,31 @@ async function load(
   const listings = { snapshots: listingOf(serverPaths.snapshots, options), logs: listingOf(serverPaths.logs, options) }
   const initialState = { tree, listings, logs: [], picked: null, replayed: null, epochs: null }
   const directoryFailure = directoryRefusal(serverPaths, listings, settings)
-  if (directoryFailure !== null) return { ...initialState, ...REFUSED, refusal: directoryFailure }
+  if (directoryFailure !== null) return refusedStart(initialState, directoryFailure)
 
   const logs = logsIn(listings.logs, settings.longNames)
   const snapshots = snapshotsIn(listings.snapshots, settings.longNames).filter(({ file }) => file !== skippedSnapshot)
   const overflow = overflowRefusal(snapshots, logs, serverPaths, settings)
-  if (overflow !== null) return { ...initialState, logs, ...REFUSED, refusal: overflow }
+  if (overflow !== null) return refusedStart({ ...initialState, logs }, overflow)
 
   const picked = await pickSnapshot(tree, snapshots, options)
   const state = { ...initialState, logs, picked }
   const snapshotFailure = snapshotRefusal(picked, serverPaths, settings)
-  if (snapshotFailure !== null) return { ...state, ...REFUSED, refusal: snapshotFailure }
+  if (snapshotFailure !== null) return refusedStart(state, snapshotFailure)
+  return replayAndComplete(state, serverPaths, options)
+}
 
+function refusedStart(state: PartialStart, refusal: Refusal): LoadOutcome {
+  return { ...state, lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED, refusal }
+}
+
+async function replayAndComplete(
+  state: PickedStart,
+  serverPaths: ServerPaths,
+  options: JudgeOptions,
+): Promise<LoadOutcome> {
+  const { settings } = options
+  const { tree, logs, picked } = state
   const { snapshot, leak } = picked
   if (snapshot === null) {
     loadFresh(tree)
@@ -106,23 +129,8 @@ async function load(
   }
   const from = { zxid: snapshot?.nameZxid ?? 0n, digest: snapshot?.digest ?? null, leak }
   const replayed = await replayLogs(tree, logs, from, options)
-  if (replayed.refusal !== null) return { ...state, replayed, ...REFUSED, refusal: replayed.refusal }
-  return completeStart({ ...state, replayed }, replayed.lastZxid, serverPaths, settings, leak)
-}
-
-/** A server with a negative length limit fails at the first snapshot or log that it reads. */
-function overflowRefusal(
-  snapshots: readonly NamedSnapshot[],
-  logs: readonly NamedLog[],
-  serverPaths: ServerPaths,
-  settings: LoaderSettings,
-): Refusal | null {
-  if (!settings.limitOverflows) return null
-  const readsSnapshot = snapshots.some((snapshot) => snapshotSkipReason(snapshot) === undefined)
-  const readsLog = settings.trustEmpty && logs.length > 0
-  if (!readsSnapshot && !readsLog) return null
-  const cause = readsSnapshot ? `Not able to find valid snapshots in ${serverPaths.snapshots}` : 'Unreasonable length'
-  return { code: 'data.limit-overflow', message: `java.io.IOException: ${cause}` }
+  if (replayed.refusal !== null) return refusedStart({ ...state, replayed }, replayed.refusal)
+  return completeStart({ ...state, replayed }, replayed.lastZxid, serverPaths, settings)
 }
 
 /** Lists a directory as the server would see it: without the `absent` files, and not at all if it is `denied`. */
@@ -133,117 +141,54 @@ function listingOf(directory: string, { absent, denied }: JudgeOptions): Directo
   return { ...listing, names: listing.names.filter((name) => !absent.has(join(directory, name))) }
 }
 
-type PartialStart = Omit<LoadOutcome, 'refusal' | 'lastZxid' | 'digest' | 'empty' | 'deleted'>
-
 /** Handles a start without a snapshot, where the server does not replay onto an empty tree or has no logs. */
 async function withoutSnapshot(
   serverPaths: ServerPaths,
-  state: PartialStart,
+  state: PickedStart,
   settings: LoaderSettings,
 ): Promise<LoadOutcome> {
-  if (needsSnapshot(state.logs, settings)) {
-    const message = 'java.io.IOException: No snapshot found, but there are log entries. Something is broken!'
-    return { ...state, ...REFUSED, refusal: { code: 'data.no-snapshot', message, file: serverPaths.snapshots } }
-  }
+  if (needsSnapshot(state.logs, settings)) return refusedStart(state, noSnapshotRefusal(serverPaths))
+
   const mayCreateDatabase =
     settings.createsDatabase ||
     (isSince(settings.release, '3.6.0') && existsSync(join(dirname(serverPaths.logs), 'initialize')))
   // A server that may not create a database reports the zxid -1.
-  const start = await completeStart(state, mayCreateDatabase ? 0n : -1n, serverPaths, settings, state.picked!.leak)
+  const start = await completeStart(state, mayCreateDatabase ? 0n : -1n, serverPaths, settings)
   return { ...start, empty: true }
-}
-
-const EPOCH_CODES: Readonly<Record<RefusedEpoch, string>> = {
-  unreadable: 'data.epoch-unreadable',
-  hidden: 'data.unreadable',
-  'current-behind': 'data.epoch-behind',
-  'accepted-behind': 'data.epoch-accepted',
 }
 
 /** The steps after the data is loaded: a member checks its epochs, and a standalone server writes a snapshot. */
 async function completeStart(
-  state: PartialStart,
+  state: PickedStart,
   lastZxid: bigint,
   serverPaths: ServerPaths,
   settings: LoaderSettings,
-  leak: Leak,
 ): Promise<LoadOutcome> {
-  if (settings.role === 'quorum') return checkEpochs(state, lastZxid, serverPaths, settings, leak)
+  if (settings.role === 'quorum') return checkEpochs(state, lastZxid, serverPaths, settings)
 
-  const deleted = endDeadSessions(state.tree, leak, lastZxid)
+  const deleted = endDeadSessions(state.tree, state.picked.leak, lastZxid)
   const snapshotPath = join(serverPaths.snapshots, makeSnapshotName(lastZxid, settings.snapshotEnding))
-  if (isDirectorySync(snapshotPath)) {
-    const refusal = {
-      code: 'data.snapshot-blocked',
-      message: 'Severe unrecoverable error, exiting',
-      file: snapshotPath,
-    }
-    return { ...state, ...REFUSED, refusal }
-  }
-  return { ...state, refusal: null, lastZxid, digest: digestOf(state.tree, leak, settings), empty: false, deleted }
+  if (isDirectorySync(snapshotPath)) return refusedStart(state, blockedSnapshotRefusal(snapshotPath))
+  return { ...state, refusal: null, lastZxid, digest: digestOf(state, settings), empty: false, deleted }
 }
 
 /** The last step of a member's start (QuorumPeer.loadDataBase). */
 async function checkEpochs(
-  state: PartialStart,
+  state: PickedStart,
   lastZxid: bigint,
   serverPaths: ServerPaths,
   settings: LoaderSettings,
-  leak: Leak,
 ): Promise<LoadOutcome> {
-  const epochs = simulateEpochCheck(
-    await readEpochFiles(serverPaths.snapshots),
-    lastZxid,
-    epochRulesOf(settings.release),
-    serverPaths.snapshots,
-  )
+  const epochFiles = await readEpochFiles(serverPaths.snapshots)
+  const epochs = simulateEpochCheck(epochFiles, lastZxid, epochRulesOf(settings.release), serverPaths.snapshots)
   const checkedState = { ...state, epochs, empty: false, deleted: NOTHING_DELETED }
   if (epochs.outcome === 'serves') {
-    return { ...checkedState, refusal: null, lastZxid, digest: digestOf(state.tree, leak, settings) }
+    return { ...checkedState, refusal: null, lastZxid, digest: digestOf(state, settings) }
   }
-  const { why, message, file } = epochs
-  const exception = why === 'hidden' ? 'FileNotFoundException' : 'IOException'
-  const refusal = {
-    code: EPOCH_CODES[why],
-    message: `java.io.${exception}: ${epochMessage(message, settings)}`,
-    file,
-  }
-  return { ...checkedState, refusal, lastZxid: null, digest: null }
+  return { ...checkedState, refusal: epochRefusal(epochs, settings), lastZxid: null, digest: null }
 }
 
 /** The digest is unknown once the remains of a snapshot that failed to load have affected the tree. */
-function digestOf(tree: Tree, leak: Leak, settings: LoaderSettings): bigint | null {
-  return settings.digests && !leak.touched ? tree.digest() : null
-}
-
-function snapshotRefusal(
-  { refused, unloaded }: Picked,
-  { snapshots }: ServerPaths,
-  { release }: LoaderSettings,
-): Refusal | null {
-  if (refused === null) return null
-  if (refused === 'all-failed') {
-    const message = `java.io.IOException: Not able to find valid snapshots in ${snapshots}`
-    return { code: 'data.no-valid-snapshot', message, file: snapshots }
-  }
-  const { file, why, message } = unloaded.at(-1)!
-  return { code: 'data.snapshot-refused', message: snapshotMessage(message, release) ?? why, file }
-}
-
-/** Early releases have no message for missing ACLs. Later ones misspell it as "Incorrent", and the latest correct that. */
-function snapshotMessage(message: string | null, release: LoaderSettings['release']): string | null {
-  if (message === null) return null
-  if (message.endsWith('missing acls') && !hasBehavior(release, 'missingAclsMessage')) {
-    return 'java.lang.NullPointerException'
-  }
-  return hasBehavior(release, 'missingAclsSpelling') ? message.replace('Incorrent', 'Incorrect') : message
-}
-
-/** Early releases swap the two epochs in this message. */
-function epochMessage(message: string, { release }: LoaderSettings): string {
-  if (hasBehavior(release, 'acceptedEpochMessage')) return message
-  return message.replace(
-    /^The (accepted epoch, \w+) is less than the (current epoch, \w+)$/,
-    'The $2 is less than the $1',
-  )
+function digestOf({ tree, picked }: PickedStart, settings: LoaderSettings): bigint | null {
+  return settings.digests && !picked.leak.touched ? tree.digest() : null
 }

@@ -6,27 +6,19 @@
  *    silently continues with the next. An invalid checksum, length, type or magic number makes the start fail.
  * 3. Records are skipped until one reaches the next zxid. After that, every record is applied, even with a lower zxid.
  * 4. Since 3.9.4, a gap within an epoch makes the start fail, unless it precedes the first replayed record.
- *
- * The tree is never corrected: a digest mismatch is only reported. The charset of the server's JVM, in which it hashes
- * paths, is inferred from the digests.
  */
 
-import { juteReader } from '../../formats/jute/reader.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
-import { readTxnHeader } from '../../formats/txnlog/decode.ts'
 import { endFindings } from '../../formats/txnlog/end-findings.ts'
-import { DIGEST_VERSION, RECORD_HEAD_BYTES } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { tailOf } from '../../formats/txnlog/tail.ts'
 import { type ByteSource, openSource } from '../../io/byte-source.ts'
 import { maxOf } from '../../support/bigint.ts'
-import { adoptCharset, judgeSnapshotMismatch } from '../../tree/digest.ts'
-import { REPLAY, type ReplayState } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { logsFrom } from '../data-files.ts'
 import { startReading } from '../read/decompressed.ts'
 import type { LogDone } from '../read/read-logs.ts'
-import { recordIndex } from '../read/record-table.ts'
+import { DigestCheck, type DigestResults } from './digest-check.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
 import { type ApplyRows, leakedReplay } from './leaked-replay.ts'
 import type { NamedLog } from './listing.ts'
@@ -51,7 +43,7 @@ export interface ReadLog extends Omit<LogDone, 'kind'> {
   readonly dropsDigests: boolean
 }
 
-export interface Replayed extends ZxidSequence {
+export interface Replayed extends ZxidSequence, DigestResults {
   readonly logs: readonly ReadLog[]
   readonly refusal: Refusal | null
   /** The highest zxid reached. */
@@ -59,13 +51,6 @@ export interface Replayed extends ZxidSequence {
   readonly applied: number
   /** Some transactions targeted a missing znode, and no digest confirms that this was only due to a fuzzy snapshot. */
   readonly hasUnexplainedFailures: boolean
-  readonly digests: {
-    readonly compared: number
-    readonly mismatches: number
-    /** `header` is the transaction header as servers log it. */
-    readonly firstMismatch: { readonly zxid: bigint; readonly header: string } | null
-  }
-  readonly snapshotDigest: 'right' | 'wrong' | 'stale' | null
 }
 
 export interface ReplayFrom {
@@ -115,12 +100,8 @@ class ServerReplay {
   private readonly resumeZxid: bigint
   private readonly options: JudgeOptions
   private readonly apply: ApplyRows
-  private readonly order: ZxidCheck
-  /** The digest of a fuzzy snapshot, which is compared when the replay reaches its zxid. */
-  private readonly awaitedDigest: Pick<DigestBlock, 'zxid' | 'value'> | null
-  /** Null until the snapshot's digest has been compared. */
-  private snapshotMatches: boolean | null
-  private firstMismatch: Replayed['digests']['firstMismatch'] = null
+  private readonly zxidCheck: ZxidCheck
+  private readonly digestCheck: DigestCheck
   private hasStarted = false
 
   constructor(tree: Tree, { zxid, digest, leak }: ReplayFrom, resumeZxid: bigint, options: JudgeOptions) {
@@ -129,14 +110,10 @@ class ServerReplay {
     this.resumeZxid = resumeZxid
     this.options = options
 
-    const hasDigest = digest !== null && digest.zxid > 0n && digest.version === DIGEST_VERSION
-    const isCompared = options.settings.digests && hasDigest
-    this.awaitedDigest = isCompared && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null
-    this.snapshotMatches = isCompared && digest.zxid === zxid ? this.adoptMatchingCharset(digest.value) : null
-
-    tree.kernel.openReplay({ from: resumeZxid, awaited: this.awaitedDigest })
+    this.digestCheck = new DigestCheck(tree, zxid, digest, options.settings.digests)
+    tree.kernel.openReplay({ from: resumeZxid, awaited: this.digestCheck.awaitedDigest })
     this.apply = leakedReplay(tree, leak)
-    this.order = new ZxidCheck(zxid, options.settings)
+    this.zxidCheck = new ZxidCheck(zxid, options.settings)
   }
 
   /** Sets `refusal` if the log makes the start fail. Returns undefined if the server cannot read the log at all. */
@@ -162,18 +139,14 @@ class ServerReplay {
   }
 
   result(): Omit<Replayed, 'logs'> {
-    const { settings } = this.options
     const state = this.tree.kernel.state()
-    const compared = settings.digests ? state.compared : 0
-    const isVerifiedByDigests = compared > 0 && state.mismatches === 0 && state.undigested === 0
     return {
       refusal: this.refusal,
-      ...this.order.result(),
+      ...this.zxidCheck.result(),
       lastZxid: maxOf(this.snapshotZxid, state.lastZxid),
       applied: state.applied,
-      hasUnexplainedFailures: state.ignored.noNode > 0 && !isVerifiedByDigests,
-      digests: { compared, mismatches: settings.digests ? state.mismatches : 0, firstMismatch: this.firstMismatch },
-      snapshotDigest: this.judgeSnapshotDigest(state, compared),
+      hasUnexplainedFailures: state.ignored.noNode > 0 && !this.digestCheck.confirmsTree(state),
+      ...this.digestCheck.result(state),
     }
   }
 
@@ -201,9 +174,7 @@ class ServerReplay {
     }
 
     const end = next.value
-    const { undigested, compared } = kernel.state()
-    const hasOnlyUndigested = undigested > initialState.undigested && compared === initialState.compared
-    const dropsDigests = hasOnlyUndigested && initialState.compared > 0
+    const dropsDigests = this.digestCheck.haveDigestsStopped(initialState, kernel.state())
     const context = { file: log.file, isLast, lastZxid, juteMaxbuffer: settings.juteMaxbuffer }
     this.refusal ??= endRefusal(end, log, isLast, lastZxid, settings)
     return {
@@ -214,7 +185,7 @@ class ServerReplay {
       firstZxid,
       lastZxid,
       findings: endFindings(end, context),
-      dropsDigests: dropsDigests && settings.digests,
+      dropsDigests,
     }
   }
 
@@ -223,13 +194,13 @@ class ServerReplay {
     const { kernel } = tree
     const { settings } = this.options
     const row = this.firstRowToApply(batch)
-    const checked = this.order.batch(batch, row, log)
+    const checked = this.zxidCheck.batch(batch, row, log)
     const unreadableBefore = kernel.state().ignored.unreadable
     // `checked.end` is the row that the zxid check refuses, or the end of the batch. `apply` returns early, just after
     // a record whose digest differs, so that record is the row before `at`.
     for (let at = row; at < checked.end; ) {
       at = this.apply(batch, at, checked.end, sourceNumber)
-      this.checkDigest(batch, at - 1)
+      this.digestCheck.recordAnyMismatch(batch, at - 1)
     }
 
     // The rows that were applied precede the one that the zxid check refuses, so an invalid path takes precedence.
@@ -247,32 +218,6 @@ class ServerReplay {
     while (row < batch.count && zxidAt(batch, row) < this.resumeZxid) row++
     this.hasStarted = row < batch.count
     return row
-  }
-
-  /** Records a mismatch at which the kernel has stopped, unless another charset explains it. */
-  private checkDigest(batch: RecordBatch, row: number): void {
-    const { kernel } = this.tree
-    const { stop, expected } = kernel.state()
-    if (!this.options.settings.digests || stop !== REPLAY.mismatch || this.firstMismatch !== null) return
-    if (!this.adoptMatchingCharset(expected)) {
-      this.firstMismatch = mismatchAt(batch, row)
-      return
-    }
-    kernel.setMatching()
-    if (expected === this.awaitedDigest?.value) this.snapshotMatches = true
-  }
-
-  /** Returns whether the tree has this digest in some charset, and switches the tree to that charset. */
-  private adoptMatchingCharset(digest: bigint): boolean {
-    const { kernel } = this.tree
-    return digest === kernel.digest() || adoptCharset(kernel, digest)
-  }
-
-  private judgeSnapshotDigest(state: ReplayState, compared: number): Replayed['snapshotDigest'] {
-    let matches = this.snapshotMatches
-    if (this.awaitedDigest !== null && state.snapshotDigest !== 'waiting') matches ??= state.snapshotDigest === 'right'
-    if (matches === null) return null
-    return matches ? 'right' : judgeSnapshotMismatch(compared - state.mismatches, state.mismatches > 0)
   }
 }
 
@@ -292,11 +237,4 @@ function readerWithFixes(source: ByteSource, log: NamedLog, { fixes, progress }:
     progress.update(bytesRead)
     return count
   }
-}
-
-function mismatchAt(batch: RecordBatch, row: number): Replayed['digests']['firstMismatch'] {
-  const { session, cxid, zxid, timeMs, type } = readTxnHeader(
-    juteReader(batch.bytes, recordIndex(batch.table, row) + RECORD_HEAD_BYTES),
-  )
-  return { zxid, header: [session, cxid, zxid, timeMs, type].join() }
 }

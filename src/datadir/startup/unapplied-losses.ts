@@ -2,9 +2,9 @@
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { recordOffset } from '../../formats/txnlog/scan.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
+import { batchesOf } from './log-scan.ts'
 import type { Loss } from './loss.ts'
 import type { Start } from './predict.ts'
-import { batchesOf } from './unread-logs.ts'
 import { type LostWrite, WriteAudit } from './write-audit.ts'
 
 const MAX_RANGES = 1000

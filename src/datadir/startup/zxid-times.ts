@@ -17,21 +17,40 @@ export async function zxidTimes(directory: string, options: ReadOptions): Promis
   const { logs } = await listLogs(directory)
   const kernel = createKernel()
   const samples: ZxidTime[] = []
-  const last = logs.at(-1)
   for (const log of logs) {
-    let first = true
-    let end: ZxidTime | undefined
-    for await (const part of readLog(kernel, log, log === last, {}, options)) {
-      if (part.kind === 'end' || part.count === 0) continue
-      if (first) samples.push(zxidTimeOf(part, 0))
-      first = false
+    const isLast = log === logs.at(-1)
+    const parts = readLog(kernel, log, isLast, {}, options)
+    if (isLast) {
+      samples.push(...(await firstAndLastSamples(parts)))
+    } else {
       // For older logs, the first record of the next log is close enough to the end.
-      if (log !== last) break
-      end = zxidTimeOf(part, part.count - 1)
+      const first = await firstSample(parts)
+      if (first !== undefined) samples.push(first)
     }
-    if (end !== undefined) samples.push(end)
   }
   return samples.sort((a, b) => ascending(a.zxid, b.zxid))
+}
+
+type LogParts = ReturnType<typeof readLog>
+
+/** Reads a log only up to its first record. Undefined if it has none. */
+async function firstSample(parts: LogParts): Promise<ZxidTime | undefined> {
+  for await (const part of parts) {
+    if (part.kind === 'records' && part.count > 0) return zxidTimeOf(part, 0)
+  }
+  return undefined
+}
+
+/** Empty if the log has no records. */
+async function firstAndLastSamples(parts: LogParts): Promise<readonly ZxidTime[]> {
+  let first: ZxidTime | undefined
+  let last: ZxidTime | undefined
+  for await (const part of parts) {
+    if (part.kind === 'end' || part.count === 0) continue
+    first ??= zxidTimeOf(part, 0)
+    last = zxidTimeOf(part, part.count - 1)
+  }
+  return first === undefined || last === undefined ? [] : [first, last]
 }
 
 function zxidTimeOf(batch: LogBatch, row: number): ZxidTime {
@@ -50,14 +69,10 @@ export async function zxidAtTime(
   const kernel = createKernel()
   let zxid: bigint | null = null
   for (const log of logs) {
-    for await (const part of readLog(kernel, log, log === logs.at(-1), {}, options)) {
-      // A log without records has no time.
-      if (part.kind === 'end' || part.count === 0) continue
-      const first = zxidTimeOf(part, 0)
-      if (first.atMs > timeMs) return zxid
-      zxid = first.zxid
-      break
-    }
+    const first = await firstSample(readLog(kernel, log, log === logs.at(-1), {}, options))
+    if (first === undefined) continue
+    if (first.atMs > timeMs) break
+    zxid = first.zxid
   }
   return zxid
 }
@@ -67,9 +82,7 @@ export function timeAtZxid(samples: readonly ZxidTime[], zxid: bigint): number |
   const before = samples.filter((sample) => sample.zxid <= zxid).at(-1)
   const after = samples.find((sample) => sample.zxid >= zxid)
   if (before === undefined || after === undefined) return (before ?? after)?.atMs ?? null
-  if (after.zxid === before.zxid) return before.atMs
+  if (after.zxid === before.zxid || epochOf(before.zxid) !== epochOf(after.zxid)) return before.atMs
   const fraction = Number(zxid - before.zxid) / Number(after.zxid - before.zxid)
-  return epochOf(before.zxid) === epochOf(after.zxid)
-    ? before.atMs + fraction * (after.atMs - before.atMs)
-    : before.atMs
+  return before.atMs + fraction * (after.atMs - before.atMs)
 }

@@ -77,28 +77,23 @@ export class ValueBatch {
       if (isPlain) plainFiles.set(source, resolveStdinPath(sourceFiles[source]!))
     }
 
-    let job: ValueResult = { ...this.#arrays, count: this.#count, files: plainFiles }
+    const request = { ...this.#arrays, count: this.#count, files: plainFiles }
     const usesThread = thread !== undefined && thread.load < JOBS_PER_THREAD
-    if (usesThread) job = await thread.run(job)
-    // The job runs here if the worker was not used. A job that failed in the worker is also repeated here, because an
-    // error loses its code when it is cloned.
-    const { failure: _, ...jobWithoutFailure } = job
-    if (!usesThread || job.failure !== undefined) job = readValues(jobWithoutFailure)
+    const { failure, ...job } = usesThread ? repeatIfFailed(await thread.run(request)) : readValues(request)
     // The transfer to the thread detaches the original arrays, so the returned ones replace them.
-    this.#arrays = jobWithoutFailure
+    this.#arrays = job
     this.#count = 0
+    if (failure !== undefined) throw readError(failure, sourceFiles[failure.source]!)
 
-    if (job.failure !== undefined) {
-      // A failure has an offset if the file ended too early, and otherwise an error.
-      const { source, offset, error } = job.failure
-      throw offset === undefined
-        ? fileError(error, sourceFiles[source]!)
-        : inputChangedError(sourceFiles[source]!, offset)
-    }
     for (const [source, isPlain] of isPlainBySource) {
       if (!isPlain) await readCompressed(job, source, sourceFiles[source]!, signal)
     }
   }
+}
+
+/** A job that failed in the worker is repeated in this thread, because an error loses its code when it is cloned. */
+function repeatIfFailed({ failure, ...job }: ValueResult): ValueResult {
+  return failure === undefined ? job : readValues(job)
 }
 
 /** Throws `input.*`. */
@@ -126,7 +121,9 @@ async function readCompressed(job: ValueJob, source: number, file: string, signa
   }
 }
 
-function inputChangedError(file: string, offset: number): ZkopsError {
+/** A failure has an offset if the file ended too early, and otherwise an error. */
+function readError({ offset, error }: NonNullable<ValueResult['failure']>, file: string): unknown {
+  if (offset === undefined) return fileError(error, file)
   return new ZkopsError('stopped.input-changed', `${file} was truncated while it was being read`, {
     file,
     offset,

@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { listDirectory, logsIn } from '../../../datadir/startup/listing.ts'
+import { batchesOf } from '../../../datadir/startup/log-scan.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
-import { batchesOf } from '../../../datadir/startup/unread-logs.ts'
 import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 
 /** A contiguous range of zxids. */

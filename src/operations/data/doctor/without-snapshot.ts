@@ -2,8 +2,8 @@
 
 import { resolve } from 'node:path'
 import { isDirectorySync, snapshotFilesIn, snapshotsIn } from '../../../datadir/startup/listing.ts'
+import { lastIntactZxid } from '../../../datadir/startup/log-scan.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
-import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
 import { counterOf, isInitialZxid } from '../../../formats/zxid.ts'
 import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import { quoted } from '../../../support/shell-words.ts'

@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import type { NamedLog } from '../../../datadir/startup/listing.ts'
+import { lastIntactZxid } from '../../../datadir/startup/log-scan.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ReadLog } from '../../../datadir/startup/replay-logs.ts'
-import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
 import type { Examination } from '../doctor/examine.ts'
 
 /** The logs that a truncation replaces or quarantines. */
