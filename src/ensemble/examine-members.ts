@@ -38,20 +38,20 @@ async function discardAliasAnswers(
   const haveSameRole = ['leading', 'following'].some((state) => members.every((member) => stateOf(member) === state))
   if (!haveSameRole) return members
 
-  return Promise.all(
-    members.map(async (member): Promise<ObservedMember> => {
-      const { address, answer } = member
-      // An id of null means that the member has answered, but without its id.
-      const mayBeAlias = address.guessed && answer?.id === null && !isKeeper(member)
-      if (!mayBeAlias) return member
+  return Promise.all(members.map((member) => discardIfAlias(member, options)))
+}
 
-      const id = await trySession(address, options)
-      // A session id holds only the lowest byte of the server id, so the expected id is reduced to match.
-      if (!isServerId(id) || address.id === null || id === address.id % SESSION_SERVER_IDS) return member
-      const message = `${addressKey(address)} answers as server ${id}`
-      return { address, answer: null, failures: [{ source: 'client', code: 'server.other', message }] }
-    }),
-  )
+async function discardIfAlias(member: ObservedMember, options: ObserveOptions): Promise<ObservedMember> {
+  const { address, answer } = member
+  // An id of null means that the member has answered, but without its id.
+  const mayBeAlias = address.guessed && answer?.id === null && !isKeeper(member)
+  if (!mayBeAlias) return member
+
+  const id = await trySession(address, options)
+  // A session id holds only the lowest byte of the server id, so the expected id is reduced to match.
+  if (!isServerId(id) || address.id === null || id === address.id % SESSION_SERVER_IDS) return member
+  const message = `${addressKey(address)} answers as server ${id}`
+  return { address, answer: null, failures: [{ source: 'client', code: 'server.other', message }] }
 }
 
 /** Two names may refer to one server that does not report its id. A session id then identifies the server. */
@@ -59,25 +59,34 @@ async function identifyDuplicates(
   members: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
-  const sharesEndpoint = async (a: ObservedMember, b: ObservedMember): Promise<boolean> =>
-    a !== b &&
-    b.answer !== null &&
-    (a.address.clientPort ?? a.address.securePort) === (b.address.clientPort ?? b.address.securePort) &&
-    sameHost(a.address.host, b.address.host, options.timeoutMs)
-  return Promise.all(
-    members.map(async (member): Promise<ObservedMember> => {
-      const { address, answer } = member
-      // Skip a member that has not answered (undefined) or has reported its id.
-      if (answer?.id !== null) return member
-      const fitsSessionId = address.id !== null && address.id < SESSION_SERVER_IDS
-      if (!fitsSessionId || isKeeper(member) || !isInQuorum(member)) return member
+  return Promise.all(members.map((member) => identifyIfDuplicate(member, members, options)))
+}
 
-      const matches = await Promise.all(members.map((other) => sharesEndpoint(member, other)))
-      if (!matches.includes(true)) return member
-      const id = await trySession(address, options)
-      return isServerId(id) ? { ...member, answer: { ...answer, id } } : member
-    }),
-  )
+async function identifyIfDuplicate(
+  member: ObservedMember,
+  members: readonly ObservedMember[],
+  options: ObserveOptions,
+): Promise<ObservedMember> {
+  const { address, answer } = member
+  if (answer === null || answer.id !== null) return member
+  const fitsSessionId = address.id !== null && address.id < SESSION_SERVER_IDS
+  if (!fitsSessionId || isKeeper(member) || !isInQuorum(member)) return member
+
+  const matches = await Promise.all(members.map((other) => sharesEndpoint(member, other, options)))
+  if (!matches.includes(true)) return member
+  const id = await trySession(address, options)
+  return isServerId(id) ? { ...member, answer: { ...answer, id } } : member
+}
+
+/** Whether another member has answered at the same host and port. */
+async function sharesEndpoint(
+  member: ObservedMember,
+  other: ObservedMember,
+  { timeoutMs }: ObserveOptions,
+): Promise<boolean> {
+  if (other === member || other.answer === null) return false
+  const portOf = ({ address }: ObservedMember): number | null => address.clientPort ?? address.securePort
+  return portOf(member) === portOf(other) && sameHost(member.address.host, other.address.host, timeoutMs)
 }
 
 /** The diagnosis follows a failed query, so it gets only a part of the timeout. */
@@ -89,25 +98,29 @@ export function markTlsProblems(
   options: ObserveOptions,
 ): Promise<ObservedMember[]> {
   const allSilent = members.every(({ answer }) => answer === null)
-  return Promise.all(
-    members.map(async (member): Promise<ObservedMember> => {
-      const { address, answer, failures } = member
-      const endpoint = clientEndpoint({ address, tls: options.tls })
-      const { code = '', stalled = false } = failures.at(-1) ?? {}
-      // Some TLS servers wait for more input after a plaintext command, so a stalled plaintext query may indicate TLS.
-      const mayAwaitHandshake = stalled && allSilent && endpoint?.tls === null
-      const mayBeTlsFault = ['server.tls', 'server.answer'].includes(code) || mayAwaitHandshake
-      if (answer !== null || endpoint === null || !mayBeTlsFault) return member
+  return Promise.all(members.map((member) => markIfTlsProblem(member, allSilent, options)))
+}
 
-      const { diagnoseTls } = await import('../net/tls-diagnosis.ts')
-      const timeoutMs = options.timeoutMs / TLS_TIMEOUT_DIVISOR
-      const problem = await diagnoseTls({ host: address.host, ...endpoint }, { ...options, timeoutMs })
-      if (problem === null) return member
-      return {
-        ...member,
-        unreachable: 'tls',
-        failures: [...failures, { source: '4lw', code: 'server.tls', ...problem }],
-      }
-    }),
-  )
+async function markIfTlsProblem(
+  member: ObservedMember,
+  allSilent: boolean,
+  options: ObserveOptions,
+): Promise<ObservedMember> {
+  const { address, answer, failures } = member
+  const endpoint = clientEndpoint({ address, tls: options.tls })
+  const { code = '', stalled = false } = failures.at(-1) ?? {}
+  // Some TLS servers wait for more input after a plaintext command, so a stalled plaintext query may indicate TLS.
+  const mayAwaitHandshake = stalled && allSilent && endpoint?.tls === null
+  const mayBeTlsFault = ['server.tls', 'server.answer'].includes(code) || mayAwaitHandshake
+  if (answer !== null || endpoint === null || !mayBeTlsFault) return member
+
+  const { diagnoseTls } = await import('../net/tls-diagnosis.ts')
+  const timeoutMs = options.timeoutMs / TLS_TIMEOUT_DIVISOR
+  const problem = await diagnoseTls({ host: address.host, ...endpoint }, { ...options, timeoutMs })
+  if (problem === null) return member
+  return {
+    ...member,
+    unreachable: 'tls',
+    failures: [...failures, { source: '4lw', code: 'server.tls', ...problem }],
+  }
 }

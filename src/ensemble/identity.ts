@@ -23,17 +23,21 @@ export interface EnsembleName {
 const ROUTE_HASH_LENGTH = 16
 
 export function ensembleName(target: Target, members: readonly string[] = target.connect.map(hostPort)): EnsembleName {
-  const { source, servers } = target
-  const relays = servers
-    .filter(({ execProblem }) => execProblem === undefined)
-    .filter(({ exec, via }) => via === 'exec' || /\sexec\s/.test(exec ?? ''))
-    .map(({ exec }) => exec)
-  return {
-    ensemble: targetName(target),
-    members,
-    inventory: originOf(source),
-    route: relays.length === 0 ? undefined : sha256([...new Set(relays)].sort().join('\n')).slice(0, ROUTE_HASH_LENGTH),
+  return { ensemble: targetName(target), members, inventory: originOf(target.source), route: routeOf(target) }
+}
+
+/** A command such as `kubectl exec` or `docker exec`. */
+const CONTAINER_EXEC = /\sexec\s/
+
+/** Hashes the working `exec` commands that relay queries or enter a container. Undefined if there are none. */
+function routeOf({ servers }: Target): string | undefined {
+  const commands = new Set<string | null>()
+  for (const { exec, execProblem, via } of servers) {
+    const isBehindExec = via === 'exec' || CONTAINER_EXEC.test(exec ?? '')
+    if (isBehindExec && execProblem === undefined) commands.add(exec)
   }
+  if (commands.size === 0) return undefined
+  return sha256([...commands].sort().join('\n')).slice(0, ROUTE_HASH_LENGTH)
 }
 
 function originOf(source: Target['source']): string | undefined {
@@ -52,8 +56,14 @@ export function isSameEnsemble(
 ): boolean {
   const isSameInventory = stored.inventory === undefined || stored.inventory === selected.inventory
   if (isSameInventory && stored.ensemble === selected.ensemble) return true
+
+  // Under another name or inventory, the record must have an address of the ensemble, reached in the same way.
   if (!sharesMember(stored.members, selected)) return false
   if (stored.route === undefined || selected.route === undefined) return true
-  // The same kubectl command reaches another cluster after a change of its context.
-  return stored.route === selected.route && (isSameInventory || !exists(stored.inventory!))
+  if (stored.route !== selected.route) return false
+
+  // The same kubectl command reaches another cluster after a change of its context, so the inventory must match too.
+  if (isSameInventory) return true
+  const wasInventoryMoved = !exists(stored.inventory!)
+  return wasInventoryMoved
 }

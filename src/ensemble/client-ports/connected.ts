@@ -2,7 +2,7 @@
 
 import type { Executor } from '../../net/remote/command.ts'
 import { runScript } from '../../net/remote/script.ts'
-import { listenerScript, readListeners, readSockets, socketScript } from '../network/script.ts'
+import { listenerScript, readListeners, readSockets, socketScript } from '../network/socket-scripts.ts'
 
 /** Returns the address of each connection, or undefined if the executor does not see the server's sockets. */
 export async function connectedAddresses(

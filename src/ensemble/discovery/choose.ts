@@ -1,19 +1,11 @@
-/* Decides which server of a host is meant, and which member it is. Pure. */
+/* Decides which server of a host is meant. Pure. */
 
 import { posix } from 'node:path'
-import { hostKind } from '../../config/topology.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
-import { unbracketed } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { FoundServer, HostReport } from './report.ts'
-
-/** A server, with the report of its host. */
-export interface Sighted {
-  readonly server: FoundServer
-  readonly report: HostReport
-}
 
 /** A sandbox is never selected implicitly. Its server runs with the logback.xml beside server.N/zoo.cfg. */
 function isSandbox({ config, settings }: FoundServer): boolean {
@@ -26,34 +18,44 @@ export const outsideContainers = ({ servers }: HostReport): readonly FoundServer
 
 export const configOf = (address: HostAddress): string | undefined => ('config' in address ? address.config : undefined)
 
-/**
- * The servers that may be meant: those that run, or else those that have a service or data, or else those with a
- * zoo.cfg. Kafka and Pulsar bring a configuration of another name to hosts that never run ZooKeeper.
- */
+/** The servers that may be meant: the one with the given zoo.cfg, or else those that run, or else the stopped ones. */
 export function candidatesIn(report: HostReport, config?: string): readonly FoundServer[] {
   const hostServers = outsideContainers(report)
-  if (config !== undefined) {
-    // The same file may have been found several times, also through links. Its first entry stands for all.
-    const realPath = hostServers.find((server) => server.config === config)?.realConfig
-    return hostServers.filter(({ realConfig }) => realConfig === realPath).slice(0, 1)
-  }
-
+  if (config !== undefined) return candidatesWithConfig(hostServers, config)
   const runningServers = hostServers.filter((server) => server.process !== undefined && !isSandbox(server))
-  if (runningServers.length > 0) return runningServers
+  return runningServers.length > 0 ? runningServers : stoppedCandidates(report)
+}
 
-  const installedServers = hostServers.filter(
+/** The same file may have been found several times, also through links. Its first entry stands for all. */
+function candidatesWithConfig(servers: readonly FoundServer[], config: string): readonly FoundServer[] {
+  const realPath = servers.find((server) => server.config === config)?.realConfig
+  const firstEntry = servers.find(({ realConfig }) => realConfig === realPath)
+  return firstEntry === undefined ? [] : [firstEntry]
+}
+
+function stoppedCandidates(report: HostReport): readonly FoundServer[] {
+  const stoppedServers = distinctStoppedServers(outsideContainers(report))
+  const usedServers = stoppedServers.filter(mayHaveBeenUsed)
+  if (usedServers.length > 0) return usedServers
+
+  // If a server runs in a container here, an unused zoo.cfg on the host is not what the user means.
+  if (report.servers.some(({ container }) => container !== undefined)) return []
+  // Kafka and Pulsar bring a configuration of another name to hosts that never run ZooKeeper.
+  return stoppedServers.filter(({ config }) => config.endsWith('.cfg'))
+}
+
+/** Keeps the first server for each dataDir: a service's configuration is listed before its copies in the usual places. */
+function distinctStoppedServers(servers: readonly FoundServer[]): readonly FoundServer[] {
+  const installedServers = servers.filter(
     ({ process, unread }) => process === undefined && unread?.status !== 'missing',
   )
-  // A service's configuration comes before its copies in the usual places.
   const byData = groupBy(installedServers, ({ dataDir, realConfig }) => dataDir ?? realConfig)
-  const stoppedServers = [...byData.values()].map(([first]) => first!)
-  const usedServers = stoppedServers.filter(
-    ({ origin, data, unread }) => origin === 'service' || data !== 'none' || unread,
-  )
-  // If a server runs in a container here, an unused zoo.cfg on the host is not what the user means.
-  const hasContainers = hostServers.length < report.servers.length
-  if (usedServers.length > 0 || hasContainers) return usedServers
-  return stoppedServers.filter((server) => server.config.endsWith('.cfg'))
+  return [...byData.values()].map(([first]) => first!)
+}
+
+/** Whether the server has a service or data, or has unreadable files that may hide its data. */
+function mayHaveBeenUsed({ origin, data, unread }: FoundServer): boolean {
+  return origin === 'service' || data !== 'none' || unread !== undefined
 }
 
 export const placeOf = (address: HostAddress): string =>
@@ -94,22 +96,4 @@ export function unreadError({ unread, process }: FoundServer, address: HostAddre
   const hint = 'Pass the data directory, or the client port with --connect HOST:PORT.'
   if (status === 'missing') return new ZkopsError('input.missing', `${subject} does not exist`, { file: path, hint })
   return new ZkopsError('input.unreadable', `cannot read ${subject}: permission denied`, { file: path, hint })
-}
-
-const STANDALONE_ID = 1
-
-export const firstLabel = (host: string): string => host.split('.')[0]!.toLowerCase()
-
-/** The number in myid. If that file is lost or hidden, it is the id of the only entry that names the server's host. */
-export function memberIdOf({ server, report }: Sighted): number | undefined {
-  if (server.myid !== undefined || server.settings === undefined) return server.myid
-  const entries = [...server.settings.ensemble.servers.values()]
-  if (entries.length <= 1) return Number(entries[0]?.id ?? STANDALONE_ID)
-  const ownNames = server.resolved.filter(({ address }) => report.addresses.includes(address)).map(({ name }) => name)
-  const isOwn = (host: string): boolean =>
-    hostKind(host) === 'wildcard' ||
-    [...report.addresses, ...ownNames].includes(unbracketed(host)) ||
-    firstLabel(host) === firstLabel(report.hostname)
-  const ownEntries = entries.filter(({ addresses }) => addresses.some(({ host }) => isOwn(host)))
-  return ownEntries.length === 1 ? Number(ownEntries[0]!.id) : undefined
 }

@@ -2,7 +2,8 @@
 
 import { type Ensemble, similarity } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
-import { firstLabel, memberIdOf, outsideContainers, type Sighted } from './choose.ts'
+import { outsideContainers } from './choose.ts'
+import { firstLabel, memberIdOf, type Sighted } from './member-id.ts'
 import type { FoundServer, HostReport } from './report.ts'
 
 /** Returns the server in `report` that is member `id` of the ensemble of `namedServer`, or else why there is none. */
@@ -40,21 +41,28 @@ const routableAddresses = ({ resolved }: FoundServer): readonly string[] =>
  * their first label. If both lists resolve to the same addresses, the hosts are blanked before the comparison.
  */
 function listsAgree(peer: FoundServer, other: FoundServer): boolean {
-  const addressSetKey = (server: FoundServer): string => [...new Set(routableAddresses(server))].sort().join()
-  const hasSameHosts = addressSetKey(peer) !== '' && addressSetKey(peer) === addressSetKey(other)
-  const withComparableHosts = (list: Ensemble): Ensemble => {
-    const shortName = (host: string): string => (/^[a-z]/i.test(host) ? firstLabel(host) : host)
-    const entries = [...list.servers].map(([id, line]) => {
-      const addresses = line.addresses.map((address) => ({
-        ...address,
-        host: hasSameHosts ? '' : shortName(address.host),
-      }))
-      return [id, { ...line, addresses }] as const
-    })
-    return { ...list, servers: new Map(entries) }
-  }
+  const comparableHost = resolveToSameAddresses(peer, other) ? () => '' : shortName
+  const peerList = mapHosts(peer.settings!.ensemble, comparableHost)
+  const otherList = mapHosts(other.settings!.ensemble, comparableHost)
   // The score is negative if most of the common ids have different addresses.
-  return similarity(withComparableHosts(peer.settings!.ensemble), withComparableHosts(other.settings!.ensemble)) >= 0
+  return similarity(peerList, otherList) >= 0
+}
+
+function resolveToSameAddresses(peer: FoundServer, other: FoundServer): boolean {
+  const addressSetKey = (server: FoundServer): string => [...new Set(routableAddresses(server))].sort().join()
+  return addressSetKey(peer) !== '' && addressSetKey(peer) === addressSetKey(other)
+}
+
+/** Removes the domain from a name, and leaves a numeric address as it is. */
+const shortName = (host: string): string => (/^[a-z]/i.test(host) ? firstLabel(host) : host)
+
+function mapHosts(list: Ensemble, mapHost: (host: string) => string): Ensemble {
+  const servers = new Map(list.servers)
+  for (const [id, entry] of list.servers) {
+    const addresses = entry.addresses.map((address) => ({ ...address, host: mapHost(address.host) }))
+    servers.set(id, { ...entry, addresses })
+  }
+  return { ...list, servers }
 }
 
 /**

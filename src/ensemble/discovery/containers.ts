@@ -1,88 +1,23 @@
 /* Finds an ensemble from a docker:// or podman:// address. The peers are other containers of the same engine. */
+
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { runWithin } from '../../net/platform/ask.ts'
 import { containerOf } from '../../net/platform/container.ts'
-import type { InspectedContainer } from '../../net/platform/container-state.ts'
 import { utf8 } from '../../net/remote/frame.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { attempt } from '../../support/errors.ts'
 import type { ContainerAddress } from '../../support/host-address.ts'
 import { isThisMachine } from '../member-host.ts'
-import { isPlainHost } from '../network/script.ts'
 import { askNamed, askPeer, executorOf } from './ask.ts'
-import { firstLabel } from './choose.ts'
+import { containerNamed, containersFor, type ListedContainer, nameOf } from './container-names.ts'
 import { findMembers, namedServer } from './members.ts'
 import type { Discovery, Reach, Search, Way } from './model.ts'
-
-interface Attachment {
-  readonly IPAddress?: string
-  readonly IPAMConfig?: { readonly IPv4Address?: string } | null
-  readonly Aliases?: readonly string[] | null
-}
-
-export interface ListedContainer extends InspectedContainer {
-  readonly Name?: string
-  readonly NetworkSettings?: { readonly Networks?: Readonly<Record<string, Attachment>> | null }
-}
 
 /** The output for this many containers stays within the size limit of a query. */
 const INSPECTED_AT_ONCE = 100
 
 const CONTAINER_IDS = /^[0-9a-f]{12,64}$/gm
-
-const nameOf = ({ Name = '' }: ListedContainer): string => Name.replace(/^\//, '')
-const labelOf = ({ Config }: ListedContainer, key: string): string | undefined =>
-  Config?.Labels?.[`com.docker.compose.${key}`]
-
-/** A container of `docker compose run` has the labels of its service, but is not a member. */
-const isOneOff = (container: ListedContainer): boolean => labelOf(container, 'oneoff') === 'True'
-
-/** Whether `host` is a name or an address of the container on one of `networks`. A domain after the name is ignored. */
-function isKnownAs(container: ListedContainer, host: string, networks: readonly string[]): boolean {
-  const attachments = Object.entries(container.NetworkSettings?.Networks ?? {})
-  return attachments.some(([network, { Aliases, IPAddress, IPAMConfig }]) => {
-    if (!networks.includes(network)) return false
-    const names = [nameOf(container), container.Config?.Hostname, labelOf(container, 'service'), ...(Aliases ?? [])]
-    const addresses = [IPAddress, IPAMConfig?.IPv4Address]
-    return names.includes(host) || names.includes(firstLabel(host)) || addresses.includes(host)
-  })
-}
-
-/**
- * The containers that `origin` may mean by `host`, the likeliest first. Two Compose projects can use the same names, so a
- * name counts only on a common network. Members that use published ports are found by their project and image.
- */
-export function containersFor(
-  host: string,
-  origin: ListedContainer,
-  containers: readonly ListedContainer[],
-): readonly string[] {
-  const ownNetworks = Object.keys(origin.NetworkSettings?.Networks ?? {})
-  const hasName = (container: ListedContainer): boolean => isKnownAs(container, host, ownNetworks)
-
-  const others = containers.filter((container) => container !== origin && !isOneOff(container))
-  const inProject = others.filter((container) => labelOf(container, 'project') === labelOf(origin, 'project'))
-  const sameImage = inProject.filter(({ Image }) => Image === origin.Image)
-  const sharesNetwork = ({ NetworkSettings }: ListedContainer): boolean =>
-    ownNetworks.some((network) => network in (NetworkSettings?.Networks ?? {}))
-  const preferences = [inProject.filter(hasName), others.filter(hasName), sameImage.filter(sharesNetwork)]
-  const runningRank = ({ State }: ListedContainer): number => Number(State?.Status === 'running')
-  return (preferences.find(({ length }) => length > 0) ?? [])
-    .toSorted((a, b) => runningRank(b) - runningRank(a))
-    .map(nameOf)
-    .filter(isPlainHost)
-}
-
-/** The container of that name or id, or else the only one of a Compose service of that name. */
-export function containerNamed(name: string, containers: readonly ListedContainer[]): ListedContainer | undefined {
-  const matches = [
-    containers.filter((container) => nameOf(container) === name),
-    containers.filter(({ Id }) => Id?.startsWith(name)),
-    containers.filter((container) => labelOf(container, 'service') === name && !isOneOff(container)),
-  ].find(({ length }) => length > 0)
-  return matches?.length === 1 ? matches[0] : undefined
-}
 
 /** Empty if the engine does not list them. */
 async function listContainers(way: Way, { timeoutMs, signal }: Search): Promise<readonly ListedContainer[]> {

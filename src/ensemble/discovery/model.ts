@@ -1,7 +1,7 @@
 /* What the platforms have in common: each finds the server that an address names, and the ways to its peers. */
 import type { Via } from '../../config/inventory/inventory.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
-import type { Sighted } from './choose.ts'
+import type { Sighted } from './member-id.ts'
 
 export interface Search {
   readonly sudo: boolean

@@ -8,7 +8,7 @@ import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { hostAddressText, type PodAddress } from '../../support/host-address.ts'
 import { warn } from '../../support/warn.ts'
 import { askNamed, askPeer, executorOf } from './ask.ts'
-import { firstLabel } from './choose.ts'
+import { firstLabel } from './member-id.ts'
 import { findMembers, type NamedServer, namedServer } from './members.ts'
 import type { Discovery, FoundMember, Reach, Search, Way } from './model.ts'
 
@@ -36,48 +36,70 @@ export function podFor(peer: Pick<TargetServer, 'id' | 'host'>, knownMember: { i
 }
 
 export async function discoverPods(address: PodAddress, search: Search): Promise<Discovery> {
-  const namespaceFlag = address.namespace === undefined ? '' : ` -n ${address.namespace}`
-  const exec = `${search.sudo ? 'sudo -n ' : ''}kubectl${namespaceFlag} exec -i {pod} -- sh -c`
-  const wayTo = (pod: string): Way => ({ name: hostAddressText({ ...address, pod }), exec, host: pod, pod })
-  const readPodServer = async (pod: string): Promise<NamedServer> =>
-    namedServer(address, wayTo(pod), await askNamed(wayTo(pod), search))
-
-  function membersListedBy(listingServer: NamedServer): Promise<readonly FoundMember[]> {
-    return findMembers(listingServer, async (entry): Promise<Reach> => {
-      const way = wayTo(podFor(entry, { id: listingServer.id!, pod: listingServer.way.host }))
-      const reach = await askPeer(entry.id, way, listingServer.server, search)
-      // The StatefulSet vouches for a pod that shows no server, so the pod is assumed to be this member.
-      return reach.kind === 'silent' ? { kind: 'assumed', way } : reach
-    })
-  }
-
-  /**
-   * The named pod may be in a crash loop or lack its zoo.cfg, so this reads the members from another pod of its
-   * StatefulSet. If none can be read, they are derived from the StatefulSet. Rethrows `failure` if that is not
-   * possible.
-   */
-  async function membersFromSiblings(failure: unknown): Promise<readonly FoundMember[]> {
-    // The result is not needed: the call only rethrows an interruption or a programming error.
-    nullOnFailure(failure)
-    const podSet = await fetchStatefulSet(wayTo(address.pod), search)
-    if (!podSet?.pods.includes(address.pod)) throw failure
-    for (const pod of podSet.pods.filter((sibling) => sibling !== address.pod)) {
-      const listingServer = await readPodServer(pod).catch(nullOnFailure)
-      if (listingServer !== null) return membersListedBy(listingServer)
-    }
-
-    if (!podSet.mentionsZooKeeper) throw failure
-    warn(`no pod beside ${address.pod} shows its zoo.cfg, so the default ports and ids from 1 are assumed.`)
-    return podSet.pods.map((pod, i) => ({
-      entry: serverOf({ id: i + 1, host: podSet.service ? `${pod}.${podSet.service}` : pod }, {}),
-      reach: { kind: 'assumed', way: wayTo(pod) },
-    }))
-  }
-
-  const members = await readPodServer(address.pod).then(membersListedBy, membersFromSiblings)
+  const members = await readPodServer(address.pod, address, search).then(
+    (server) => membersListedBy(server, address, search),
+    (failure) => membersFromSiblings(failure, address, search),
+  )
   const addressedMember = members.find(({ reach }) => 'way' in reach && reach.way.pod === address.pod)
-  if (addressedMember !== undefined) return { ownId: addressedMember.entry.id, members, via: 'exec', sharedExec: exec }
-  throw new ZkopsError('usage', `pod ${address.pod} shows no server, and the other pods do not list it as a member`)
+  if (addressedMember === undefined) {
+    throw new ZkopsError('usage', `pod ${address.pod} shows no server, and the other pods do not list it as a member`)
+  }
+  return { ownId: addressedMember.entry.id, members, via: 'exec', sharedExec: kubectlExec(address, search) }
+}
+
+function kubectlExec({ namespace }: PodAddress, { sudo }: Search): string {
+  const namespaceFlag = namespace === undefined ? '' : ` -n ${namespace}`
+  return `${sudo ? 'sudo -n ' : ''}kubectl${namespaceFlag} exec -i {pod} -- sh -c`
+}
+
+/** How to run a script in a pod of the namespace of `address`. */
+function wayTo(pod: string, address: PodAddress, search: Search): Way {
+  return { name: hostAddressText({ ...address, pod }), exec: kubectlExec(address, search), host: pod, pod }
+}
+
+async function readPodServer(pod: string, address: PodAddress, search: Search): Promise<NamedServer> {
+  const way = wayTo(pod, address, search)
+  return namedServer(address, way, await askNamed(way, search))
+}
+
+function membersListedBy(
+  listingServer: NamedServer,
+  address: PodAddress,
+  search: Search,
+): Promise<readonly FoundMember[]> {
+  return findMembers(listingServer, async (entry): Promise<Reach> => {
+    const pod = podFor(entry, { id: listingServer.id!, pod: listingServer.way.host })
+    const way = wayTo(pod, address, search)
+    const reach = await askPeer(entry.id, way, listingServer.server, search)
+    // The StatefulSet vouches for a pod that shows no server, so the pod is assumed to be this member.
+    return reach.kind === 'silent' ? { kind: 'assumed', way } : reach
+  })
+}
+
+/**
+ * The named pod may be in a crash loop or lack its zoo.cfg, so this reads the members from another pod of its
+ * StatefulSet. If none can be read, they are derived from the StatefulSet. Rethrows `failure` if that is not possible.
+ */
+async function membersFromSiblings(
+  failure: unknown,
+  address: PodAddress,
+  search: Search,
+): Promise<readonly FoundMember[]> {
+  // The result is not needed: the call only rethrows an interruption or a programming error.
+  nullOnFailure(failure)
+  const podSet = await fetchStatefulSet(wayTo(address.pod, address, search), search)
+  if (!podSet?.pods.includes(address.pod)) throw failure
+  for (const pod of podSet.pods.filter((sibling) => sibling !== address.pod)) {
+    const listingServer = await readPodServer(pod, address, search).catch(nullOnFailure)
+    if (listingServer !== null) return membersListedBy(listingServer, address, search)
+  }
+
+  if (!podSet.mentionsZooKeeper) throw failure
+  warn(`no pod beside ${address.pod} shows its zoo.cfg, so the default ports and ids from 1 are assumed.`)
+  return podSet.pods.map((pod, i) => ({
+    entry: serverOf({ id: i + 1, host: podSet.service ? `${pod}.${podSet.service}` : pod }, {}),
+    reach: { kind: 'assumed', way: wayTo(pod, address, search) },
+  }))
 }
 
 interface PodSet {

@@ -1,12 +1,9 @@
 /* Name resolution faults that probes miss: those that take effect at the next bind or point to the wrong host. */
+
 import { normalizeHost } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { hostKind } from '../../config/topology.ts'
-import { groupBy } from '../../support/group.ts'
-import { hostPort } from '../../support/host-port.ts'
 import type { MemberProbe, PathFault, ProbedLink } from './model.ts'
-import { traceConnection } from './probe.ts'
-import type { Socket } from './script.ts'
 
 export async function nameFaults(probes: readonly MemberProbe[]): Promise<readonly PathFault[]> {
   const binds = await Promise.all(probes.map((probe) => bindFault(probe, probes)))
@@ -14,7 +11,7 @@ export async function nameFaults(probes: readonly MemberProbe[]): Promise<readon
 }
 
 const isLoopback = (address: string): boolean => hostKind(address) === 'loopback'
-const isWildcard = (address: string): boolean => hostKind(address) === 'wildcard'
+export const isWildcard = (address: string): boolean => hostKind(address) === 'wildcard'
 
 /** A server binds its quorum and election ports to the address of its own name. */
 async function bindFault(probe: MemberProbe, probes: readonly MemberProbe[]): Promise<readonly PathFault[]> {
@@ -64,96 +61,44 @@ async function bindsAllAddresses({ member, listeners }: MemberProbe): Promise<bo
 }
 
 /** A name that resolves to another member passes the probe, because that member uses the same ports. */
-function sharedAddressFaults({ member, links, preferred, listeners }: MemberProbe): readonly PathFault[] {
-  const addressOf = (host: string): string => normalizeHost(preferred.get(host) ?? host)
-  // Members on one machine see each other's listeners, so those bound to this member's own address are preferred.
-  const ownAddresses = member.addressesOf(member.id).map(({ host }) => addressOf(host))
-  const ownAddressListeners = listeners?.filter((address) => ownAddresses.includes(address)) ?? []
-  const ownListeners = ownAddressListeners.length > 0 ? ownAddressListeners : (listeners ?? [])
-  const openLinks = links.filter(({ port, outcome }) => port === 'election' && outcome === 'open')
-  return openLinks.flatMap(({ to, host, number }, i) => {
-    const address = addressOf(host)
-    const duplicate = openLinks
-      .slice(0, i)
-      .find((earlier) => earlier.to !== to && earlier.number === number && addressOf(earlier.host) === address)
-    const reachesOwnWildcard = isLoopback(address) && listeners?.some(isWildcard)
-    const isOwn = number === member.electionPort && (ownListeners.includes(address) || reachesOwnWildcard)
-    if (duplicate === undefined && !isOwn) return []
-    const where = duplicate === undefined ? 'its own address' : `the same address as ${duplicate.host},`
-    return [{ from: member.id, to: Number(to), problem: `resolves ${host} to ${where} ${address}`, unbound: false }]
-  })
-}
-
-/** An open link to an election port whose resolved `address` is not known to belong to the member `to`. */
-interface Doubt {
-  readonly from: MemberProbe
-  readonly to: MemberProbe
-  readonly link: ProbedLink
-  readonly address: string
-}
-
-/**
- * Decides whether the host in a member's entry for server N leads to server N. Any ensemble's election port accepts a
- * probe, and an address that N does not have may still be translated to it. So a connection is traced: while it is
- * open, it must appear among the sockets of N.
- * Links with one of the `knownFaults` are left out. Throws `interrupted`.
- */
-export async function misdirectedLinks(
-  probes: readonly MemberProbe[],
-  knownFaults: readonly PathFault[],
-  signal: AbortSignal,
-): Promise<readonly PathFault[]> {
-  const doubts = probes
-    .flatMap((from) => doubtsOf(from, probes))
-    .filter(({ from, to }) => !knownFaults.some((fault) => fault.from === from.member.id && fault.to === to.member.id))
-  const seenSockets = new Map(probes.map((probe) => [probe, probe.sockets]))
+function sharedAddressFaults(probe: MemberProbe): readonly PathFault[] {
+  const openLinks = probe.links.filter(({ port, outcome }) => port === 'election' && outcome === 'open')
   const faults: PathFault[] = []
-  // Traces run one at a time, so that one connection is not taken for another.
-  for (const group of groupBy(doubts, ({ link, address }) => `${link.to} ${address}`).values()) {
-    const { from, to, link, address } = group[0]!
-    const sockets = await traceConnection(
-      from.member.executor!,
-      { host: address, port: link.number },
-      to.member.executor!,
-      signal,
-    )
-    if (sockets === undefined) continue
-    if (!hasNewConnection(seenSockets.get(to)!, sockets, link.number)) faults.push(...group.map(faultOf))
-    seenSockets.set(to, [...seenSockets.get(to)!, ...sockets])
+  for (const [i, link] of openLinks.entries()) {
+    const problem = sharedAddressProblem(link, openLinks.slice(0, i), probe)
+    if (problem !== undefined) faults.push({ from: probe.member.id, to: Number(link.to), problem, unbound: false })
   }
   return faults
 }
 
-/**
- * An address that the server does not have is doubted if the entry has changed, or if the two members are connected
- * without translation. Otherwise it is taken for a proxy, which may forward nothing until it has received data.
- */
-function doubtsOf(from: MemberProbe, probes: readonly MemberProbe[]): readonly Doubt[] {
-  return from.links.flatMap((link) => {
-    const to = probes.find(({ member }) => String(member.id) === link.to)
-    if (link.outcome !== 'open' || to?.listeners == null || link.number !== to.member.electionPort) return []
-    // The host of a container listens on a published port, but has no sockets for the connections that it forwards.
-    const isPublishedPort = to.sockets.length === 0 && to.listeners.some(isWildcard)
-    if (isPublishedPort) return []
+function sharedAddressProblem(
+  { to, host, number }: ProbedLink,
+  earlierLinks: readonly ProbedLink[],
+  probe: MemberProbe,
+): string | undefined {
+  const address = resolvedAddress(host, probe)
+  const duplicate = earlierLinks.find(
+    (earlier) => earlier.to !== to && earlier.number === number && resolvedAddress(earlier.host, probe) === address,
+  )
+  if (duplicate !== undefined) return `resolves ${host} to the same address as ${duplicate.host}, ${address}`
 
-    const targetAddresses = [...to.listeners, ...to.sockets.map(({ local }) => local.host)]
-    const address = normalizeHost(from.preferred.get(link.host) ?? link.host)
-    // An existing connection to an address that the target really has shows that nothing translates between the two.
-    const isDirect = from.sockets.some(
-      ({ remote }) => hostKind(remote.host) === 'other' && targetAddresses.includes(remote.host),
-    )
-    const isDoubted = !targetAddresses.includes(address) && (isDirect || from.member.hasChanged(to.member.id))
-    return isDoubted ? [{ from, to, link, address }] : []
-  })
+  const reachesItself = number === probe.member.electionPort && listensOn(address, probe)
+  return reachesItself ? `resolves ${host} to its own address ${address}` : undefined
 }
 
-function hasNewConnection(before: readonly Socket[], now: readonly Socket[], port: number): boolean {
-  const earlier = new Set(before.map(({ remote }) => hostPort(remote)))
-  return now.some(({ local, remote }) => local.port === port && !earlier.has(hostPort(remote)))
+/** Whether the probing member's own election port accepts connections to `address`. */
+function listensOn(address: string, probe: MemberProbe): boolean {
+  const { member, listeners } = probe
+  if (listeners == null) return false
+  if (isLoopback(address) && listeners.some(isWildcard)) return true
+
+  // Members on one machine see each other's listeners, so those bound to this member's own address are preferred.
+  const ownAddresses = member.addressesOf(member.id).map(({ host }) => resolvedAddress(host, probe))
+  const ownListeners = listeners.filter((listener) => ownAddresses.includes(listener))
+  return ownListeners.length > 0 ? ownListeners.includes(address) : listeners.includes(address)
 }
 
-function faultOf({ from, to, link: { host, number }, address }: Doubt): PathFault {
-  const resolved = address === normalizeHost(host) ? '' : ` (${address})`
-  const problem = `would use ${hostPort({ host, port: number })}${resolved} for server ${to.member.id}, but that address leads to another server`
-  return { from: from.member.id, to: to.member.id, problem, unbound: false }
+/** The address that the probing member would use for a host. */
+export function resolvedAddress(host: string, { preferred }: MemberProbe): string {
+  return normalizeHost(preferred.get(host) ?? host)
 }

@@ -6,18 +6,8 @@ import { type HostPort, unbracketed } from '../../support/host-port.ts'
 import { MAX_WAIT_MS } from '../../support/limits.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { Link, ProbedLink, ResolvedNames } from './model.ts'
-import {
-  isPlainHost,
-  listenerScript,
-  preferredAddress,
-  probeScript,
-  readAddresses,
-  readListeners,
-  readPort,
-  readSockets,
-  type Socket,
-  socketScript,
-} from './script.ts'
+import { isPlainHost, preferredAddress, probeScript, readAddresses, readPort } from './script.ts'
+import { listenerScript, readListeners, readSockets, type Socket, socketScript } from './socket-scripts.ts'
 
 export interface ProbeOptions {
   /** Links and names whose host is not valid in a shell command are left out. */

@@ -1,12 +1,8 @@
 /* Reports the client ports that a roll closes, whether it installs the files itself or finds them deployed. */
 
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
-import {
-  closedPorts,
-  closingRefusal,
-  entryOpensPlainPort,
-  type PortChange,
-} from '../../ensemble/client-ports/closing.ts'
+import { closedPorts, entryOpensPlainPort, type PortChange } from '../../ensemble/client-ports/closing.ts'
+import { closingRefusal } from '../../ensemble/client-ports/closing-refusal.ts'
 import { connectedAddresses } from '../../ensemble/client-ports/connected.ts'
 import { nameList } from '../../ensemble/network/model.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'

@@ -1,0 +1,77 @@
+/*
+ * Finds the container that a name refers to, in the output of `container inspect`. The name comes from the user, or
+ * from the server list of the container that the user named (the origin). Pure.
+ */
+
+import type { InspectedContainer } from '../../net/platform/container-state.ts'
+import { isPlainHost } from '../network/script.ts'
+import { firstLabel } from './member-id.ts'
+
+interface Attachment {
+  readonly IPAddress?: string
+  readonly IPAMConfig?: { readonly IPv4Address?: string } | null
+  readonly Aliases?: readonly string[] | null
+}
+
+export interface ListedContainer extends InspectedContainer {
+  readonly Name?: string
+  readonly NetworkSettings?: { readonly Networks?: Readonly<Record<string, Attachment>> | null }
+}
+
+export const nameOf = ({ Name = '' }: ListedContainer): string => Name.replace(/^\//, '')
+const labelOf = ({ Config }: ListedContainer, key: string): string | undefined =>
+  Config?.Labels?.[`com.docker.compose.${key}`]
+
+/** A container of `docker compose run` has the labels of its service, but is not a member. */
+const isOneOff = (container: ListedContainer): boolean => labelOf(container, 'oneoff') === 'True'
+
+/** The container of that name or id, or else the only one of a Compose service of that name. */
+export function containerNamed(name: string, containers: readonly ListedContainer[]): ListedContainer | undefined {
+  const matches = firstNonEmpty([
+    containers.filter((container) => nameOf(container) === name),
+    containers.filter(({ Id }) => Id?.startsWith(name)),
+    containers.filter((container) => labelOf(container, 'service') === name && !isOneOff(container)),
+  ])
+  return matches.length === 1 ? matches[0] : undefined
+}
+
+/**
+ * The containers that `origin` may mean by `host`, the likeliest first. Two Compose projects can use the same names, so a
+ * name counts only on a common network. Members that use published ports are found by their project and image.
+ */
+export function containersFor(
+  host: string,
+  origin: ListedContainer,
+  containers: readonly ListedContainer[],
+): readonly string[] {
+  const ownNetworks = Object.keys(origin.NetworkSettings?.Networks ?? {})
+  const hasName = (container: ListedContainer): boolean => isKnownAs(container, host, ownNetworks)
+
+  const others = containers.filter((container) => container !== origin && !isOneOff(container))
+  const inProject = others.filter((container) => labelOf(container, 'project') === labelOf(origin, 'project'))
+  const sameImage = inProject.filter(({ Image }) => Image === origin.Image)
+  const sharesNetwork = ({ NetworkSettings }: ListedContainer): boolean =>
+    ownNetworks.some((network) => network in (NetworkSettings?.Networks ?? {}))
+  const matches = firstNonEmpty([inProject.filter(hasName), others.filter(hasName), sameImage.filter(sharesNetwork)])
+  return runningFirst(matches).map(nameOf).filter(isPlainHost)
+}
+
+/** Whether `host` is a name or an address of the container on one of `networks`. A domain after the name is ignored. */
+function isKnownAs(container: ListedContainer, host: string, networks: readonly string[]): boolean {
+  const attachments = Object.entries(container.NetworkSettings?.Networks ?? {})
+  return attachments.some(([network, { Aliases, IPAddress, IPAMConfig }]) => {
+    if (!networks.includes(network)) return false
+    const names = [nameOf(container), container.Config?.Hostname, labelOf(container, 'service'), ...(Aliases ?? [])]
+    const addresses = [IPAddress, IPAMConfig?.IPv4Address]
+    return names.includes(host) || names.includes(firstLabel(host)) || addresses.includes(host)
+  })
+}
+
+function firstNonEmpty<T>(lists: readonly (readonly T[])[]): readonly T[] {
+  return lists.find((list) => list.length > 0) ?? []
+}
+
+function runningFirst(containers: readonly ListedContainer[]): readonly ListedContainer[] {
+  const isRunning = ({ State }: ListedContainer): boolean => State?.Status === 'running'
+  return [...containers.filter(isRunning), ...containers.filter((container) => !isRunning(container))]
+}

@@ -1,0 +1,93 @@
+/*
+ * Reads the source that the user has selected: a connect string, a host address, a zoo.cfg, an inventory or a sandbox.
+ * Without any, it searches this host. The result is the base of a target, to which the caller applies flags and
+ * credentials.
+ */
+
+import {
+  baseOfConnect,
+  baseOfEnsemble,
+  type LiveOptions,
+  selectTargetSource,
+  type TargetBase,
+} from '../../config/inventory/target.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import type { Finding } from '../../support/finding.ts'
+import { withPaths } from './absolute-paths.ts'
+import { findInventory, INVENTORY_NAME } from './find.ts'
+import type { Inventory } from './read.ts'
+import type { SearchContext } from './search-context.ts'
+
+export class NoTargetError extends ZkopsError {}
+
+/** The servers and settings of the selected source, before flags and environment variables are applied. */
+interface FoundBase {
+  readonly base: TargetBase
+  readonly findings: readonly Finding[]
+  readonly isSandbox?: boolean
+}
+
+export async function findBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+  const foundBase = await selectedBase(options, search)
+  if (!options.sudo || foundBase.base.source.kind === 'host') return foundBase
+  throw new ZkopsError('usage', '--sudo applies only to the server of this host, or to an address such as ssh://HOST', {
+    hint: 'For an ensemble in zkops.yaml, put sudo into its exec, or run "zkops init ADDRESS --sudo" again.',
+  })
+}
+
+/** The readers are imported lazily, so that a check with --connect starts quickly. */
+async function selectedBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+  const choice = selectTargetSource(options, search.environment)
+  if (choice.kind === 'connect') return { base: baseOfConnect(choice.connect), findings: [] }
+  if (choice.kind === 'host') {
+    const { baseOfAddress } = await import('../discovery/discover.ts')
+    return { base: await baseOfAddress(choice.address, options), findings: [] }
+  }
+  if (choice.kind === 'ensemble') return ensembleBase(choice.name, options, search)
+  const [{ readMember }, { baseOfConfig }] = await Promise.all([
+    import('../../config/files/read-member.ts'),
+    import('../../config/inventory/from-config.ts'),
+  ])
+  return { base: baseOfConfig(readMember(choice.file).member), findings: [] }
+}
+
+async function ensembleBase(name: string | null, options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+  const explicitFile = options.inventory
+  const file = explicitFile ?? findInventory(search)
+  if (file === undefined && name === null) return hostBase(options, search)
+  const inventory = file === undefined ? undefined : await loadInventory(file)
+  const mayBeSandbox = name !== null && explicitFile === undefined && !inventory?.names.includes(name)
+  if (mayBeSandbox) {
+    const { sandboxEnsemble } = await import('./sandbox-ensemble.ts')
+    const sandbox = await sandboxEnsemble(name)
+    if (sandbox !== undefined) {
+      return { base: baseOfEnsemble(sandbox.file, sandbox.ensemble), findings: [], isSandbox: true }
+    }
+  }
+  if (file === undefined || inventory === undefined) {
+    throw new ZkopsError('usage', `cannot find ensemble ${name}: no ${INVENTORY_NAME} was found`, {
+      hint: `Pass --connect host:port or --config zoo.cfg, or create ${INVENTORY_NAME}: zkops init ADDRESS --ensemble ${name}`,
+    })
+  }
+  const base = baseOfEnsemble(file, inventory.ensemble(name))
+  return { base: withPaths(base, file, search.home), findings: inventory.findings }
+}
+
+async function hostBase(options: LiveOptions, { environment }: SearchContext): Promise<FoundBase> {
+  if (!environment.ZKOPS_NO_LOCAL) {
+    const { baseOfThisHost } = await import('../discovery/discover.ts')
+    const base = await baseOfThisHost(options)
+    if (base !== undefined) return { base, findings: [] }
+  }
+
+  const hostNote = environment.ZKOPS_NO_LOCAL ? '' : 'No server runs or is installed on this host. '
+  throw new NoTargetError('usage', 'no servers specified', {
+    missing: 'argument',
+    hint: `${hostNote}Pass --connect with host:port, ssh://HOST, docker://NAME or kubectl://POD, or save that address: zkops init ADDRESS`,
+  })
+}
+
+async function loadInventory(file: string): Promise<Inventory> {
+  const { readInventory } = await import('./read.ts')
+  return readInventory(file)
+}
