@@ -6,7 +6,7 @@ import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import type { CommandTarget } from '../member-command.ts'
 import { seesOwnFiles } from '../stop/directories.ts'
-import { judgeStop, stopWarning, type UnsafeStop } from '../stop/verdict.ts'
+import { judgeStop, type StopVerdict, stopWarning, type UnsafeStop } from '../stop/verdict.ts'
 import type { Survey } from '../survey/model.ts'
 import {
   type Answer,
@@ -19,17 +19,13 @@ import {
   unknown,
 } from './answer.ts'
 import { configDirectoryCommand } from './config-directory.ts'
-import {
-  type DataEvidence,
-  hasData,
-  judgeDataDirectory,
-  judgeDataFiles,
-  judgeDisks,
-  roleOf,
-  UNKNOWN_USER,
-} from './data.ts'
+import { judgeConfig } from './config-parser.ts'
+import { type DataEvidence, hasData, roleOf, UNKNOWN_USER } from './data.ts'
+import { judgeDataDirectory } from './data-directory.ts'
+import { judgeDataFiles } from './data-files.ts'
+import { judgeDisks } from './disks.ts'
 import { judgeMembership } from './membership.ts'
-import { isUnknownStart, judgeConfig, type NextStart, nextStartOf, type UnknownStart } from './next-start.ts'
+import { isUnknownStart, type NextStart, nextStartOf, type UnknownStart } from './next-start.ts'
 import { judgeAccess, judgeLauncher } from './start-files.ts'
 
 export interface MemberEvidence {
@@ -70,37 +66,63 @@ export function judgeMember(
   members: readonly MemberEvidence[] = [],
   target?: CommandTarget,
 ): readonly Answer[] {
-  const { id, answer, release, storesMembership } = evidence
   const next = nextStartFor(evidence)
-  const stop = judgeStop(evidence, members, answer?.membership ?? evidence.expected)
-  const data = dataEvidenceOf(evidence, next)
+  const stop = judgeStop(evidence, members, evidence.answer?.membership ?? evidence.expected)
+  const member = { evidence, next, stop, data: dataEvidenceOf(evidence, next) }
 
-  // The order of insertion is that of the answers, and decides which fault a refusal names.
-  const outcomes = new Map<Question, Outcome>([
+  // The order of the answers decides which fault a refusal names.
+  const results = [...checkConfiguration(member), ...checkData(member, target), ...checkMembershipStorage(member)]
+  return results.map(([question, outcome]) => ({ ...outcome, question, server: evidence.id }))
+}
+
+interface ExaminedMember {
+  readonly evidence: MemberEvidence
+  readonly next: NextStart | UnknownStart
+  /** Whether the running server can stop without losing data. */
+  readonly stop: StopVerdict
+  readonly data: DataEvidence | undefined
+}
+
+type CheckResults = ReadonlyMap<Question, Outcome>
+
+function checkConfiguration({ evidence, next, data }: ExaminedMember): CheckResults {
+  const { id, release } = evidence
+  return new Map([
     ['access', accessOutcome(evidence, next, data)],
     ['config', ifStartKnown(next, (start) => judgeConfig(start, id, release, myidOf(evidence, start.survey)))],
     ['membership', ifStartKnown(next, (start) => judgeMembership(evidence, start))],
     ['launcher', ifStartKnown(next, (start) => judgeLauncher(id, start))],
   ])
+}
 
+function checkData({ evidence, next, stop, data }: ExaminedMember, target: CommandTarget | undefined): CheckResults {
   const noData = unknown(isUnknownStart(next) ? next : 'its data directory was not found')
-  outcomes.set('disk', data ? judgeDisks(data, target) : noData)
-  if (evidence.votes) outcomes.set('data-directory', data ? judgeDataDirectory(data, stop) : noData)
-  const filesOutcome = data ? judgeDataFiles(data) : noData
-  outcomes.set('data-files', filesOutcome)
+  const results = new Map<Question, Outcome>()
+  results.set('disk', data ? judgeDisks(data, target) : noData)
+  if (evidence.votes) results.set('data-directory', data ? judgeDataDirectory(data, stop) : noData)
+  results.set('data-files', data ? judgeDataFiles(data) : noData)
+  return stop.answer === 'no' ? withUnsafeStop(results, evidence, stop, target?.flags ?? '') : results
+}
 
-  // If stopping the member would lose data, that fault replaces the answer about its data directory.
-  if (stop.answer === 'no') {
-    const stopFault = unsafeStopFault(evidence, stop, filesOutcome, target?.flags ?? '')
-    outcomes.set('data-directory', stopFault)
-    // The usual remedies for rejected files assume a stopped server.
-    if (filesOutcome.answer === 'no') outcomes.set('data-files', { ...filesOutcome, remedy: stopFault.remedy, stop })
-  }
-  if (storesMembership || migratesToDynamicFile(next, release)) {
-    const directoryOutcome = ifStartKnown(next, (start) => judgeConfigDirectory(id, start))
-    outcomes.set('config-directory', directoryOutcome)
-  }
-  return [...outcomes].map(([question, outcome]) => ({ ...outcome, question, server: id }))
+/** If stopping the member would lose data, that fault replaces the answer about its data directory. */
+function withUnsafeStop(
+  results: CheckResults,
+  evidence: MemberEvidence,
+  stop: UnsafeStop,
+  flags: string,
+): CheckResults {
+  const filesOutcome = results.get('data-files')!
+  const stopFault = unsafeStopFault(evidence, stop, filesOutcome, flags)
+  const amended = new Map(results).set('data-directory', stopFault)
+  // The usual remedies for rejected files assume a stopped server.
+  if (filesOutcome.answer === 'no') amended.set('data-files', { ...filesOutcome, remedy: stopFault.remedy, stop })
+  return amended
+}
+
+function checkMembershipStorage({ evidence, next }: ExaminedMember): CheckResults {
+  const writesDynamicFile = evidence.storesMembership || migratesToDynamicFile(next, evidence.release)
+  if (!writesDynamicFile) return new Map()
+  return new Map([['config-directory', ifStartKnown(next, (start) => judgeConfigDirectory(evidence.id, start))]])
 }
 
 function ifStartKnown(next: NextStart | UnknownStart, judge: (start: NextStart) => Outcome): Outcome {

@@ -7,15 +7,12 @@ import { posix } from 'node:path'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { readLauncherEnv } from '../../config/files/launcher-env.ts'
 import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
-import { type Member, settingsOf } from '../../config/member.ts'
-import type { Release } from '../../config/release.ts'
-import { predictVerdict, type ServerView } from '../../config/verdict/verdict.ts'
+import { type Member, type Setting, settingsOf } from '../../config/member.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { utf8 } from '../../net/remote/frame.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { RemoteFile, Survey } from '../survey/model.ts'
-import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 
 export interface NextStart {
   readonly survey: Survey
@@ -52,11 +49,7 @@ function parseNextStart(id: number, survey: Survey, file: string, bytes: Uint8Ar
   const staticSettings = settingsOf(file, properties)
   const settings = new Map(staticSettings.map((setting) => [setting.key, setting]))
   const dynamicFile = settings.get('dynamicConfigFile')?.value
-  const dynamic = dynamicFile === undefined ? null : dynamicOf(dynamicFile, survey)
-  const isDynamicRead = dynamic != null && dynamic !== 'missing'
-  const dynamicSettings = isDynamicRead ? settingsOf(dynamicFile!, dynamic) : undefined
-  // If zoo.cfg names a dynamic file, only that file has the server list, even if it could not be read.
-  const entries = dynamic === null ? staticSettings : dynamicSettings
+  const source = dynamicFile === undefined ? staticSource(staticSettings) : dynamicSource(dynamicFile, survey)
 
   const flags = [...systemProperties([...survey.launcherFlags, ...survey.flags])]
   const config: Member = {
@@ -66,14 +59,35 @@ function parseNextStart(id: number, survey: Survey, file: string, bytes: Uint8Ar
     flags: new Map(flags.map(([key, value]) => [key, { key, value, file, line: 0 }])),
     hasUnknownFlags: !survey.flagsComplete,
     jvm: launcherEnv(survey, file),
-    dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: dynamicSettings ?? [] },
-    ensemble: readEnsemble(entries ?? []),
+    dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: source.entries },
+    ensemble: readEnsemble(source.entries),
     myid: { state: 'id', id: BigInt(id) },
     hasNextDynamicFile: survey.files.next?.status === 'read',
     writable: survey.configDir?.writable.answer !== 'no',
   }
-  const lines = entries?.map(({ key, value }) => `${key}=${value}`)
-  return { survey, config, dynamic, list: lines === undefined ? undefined : membershipOf(lines, 'file') }
+  return { survey, config, dynamic: source.dynamic, list: source.list }
+}
+
+/** The file that has the server list. `entries` are all of its settings. */
+interface ListSource extends Pick<NextStart, 'dynamic' | 'list'> {
+  readonly entries: readonly Setting[]
+}
+
+function staticSource(entries: readonly Setting[]): ListSource {
+  return { dynamic: null, entries, list: serverListOf(entries) }
+}
+
+/** If zoo.cfg names a dynamic file, only that file has the server list, even if it could not be read. */
+function dynamicSource(path: string, survey: Survey): ListSource {
+  const dynamic = dynamicOf(path, survey)
+  if (dynamic === undefined || dynamic === 'missing') return { dynamic, entries: [], list: undefined }
+  const entries = settingsOf(path, dynamic)
+  return { dynamic, entries, list: serverListOf(entries) }
+}
+
+function serverListOf(entries: readonly Setting[]): Membership | null {
+  const lines = entries.map(({ key, value }) => `${key}=${value}`)
+  return membershipOf(lines, 'file')
 }
 
 /** The system properties of the next start. A server turns the settings of zoo.cfg into properties. */
@@ -107,7 +121,7 @@ export function predatesConfig(survey: Survey | undefined): boolean {
   return isAfterStart(survey, survey?.files.config?.modifiedMs)
 }
 
-function dynamicOf(path: string, { files: { dynamic }, process }: Survey): NextStart['dynamic'] {
+function dynamicOf(path: string, { files: { dynamic }, process }: Survey): PropertiesFile | 'missing' | undefined {
   if (dynamic === undefined) return undefined
   // A new zoo.cfg may name another file than the one that was surveyed. A relative path matches by its end.
   const isSurveyedFile = dynamic.path === path || dynamic.path.endsWith(`/${path}`)
@@ -116,49 +130,4 @@ function dynamicOf(path: string, { files: { dynamic }, process }: Survey): NextS
   if (dynamic.status === 'missing') return process === undefined ? undefined : 'missing'
   const bytes = bytesOf(dynamic)
   return bytes === undefined ? undefined : parseProperties(bytes)
-}
-
-/** These errors depend on the class path, or on JVM flags that a start script may add. */
-const DEPENDS_ON_JVM = /class was not found|Multiple address feature is disabled|No auth provider configured/
-/** Every name resolves to this placeholder, so errors that mention it are ignored. It is never contacted. */
-export const PLACEHOLDER_ADDRESS = '192.0.2.1'
-
-/**
- * Checks whether the release's parser accepts the files. `myid` is the first line of that file: null if the file is
- * missing, undefined if it could not be read.
- */
-export function judgeConfig(next: NextStart, id: number, release: Release, myid: string | null | undefined): Outcome {
-  const { config, dynamic } = next
-  if (dynamic === undefined) return unknown(`cannot read ${config.dynamic!.file}`)
-  const { serverError } = predictVerdict(config.file, viewOf(next, id, myid), release)
-  if (serverError === null) {
-    return passIfExamined([{ subject: config.file }, checkItem('myid', myid !== undefined, 'cannot read myid')])
-  }
-  if (DEPENDS_ON_JVM.test(serverError)) return unknown('the result depends on the class path or JVM flags')
-  if (serverError.includes(PLACEHOLDER_ADDRESS)) return unknown('the result depends on name resolution')
-  const problem = `server ${id} would not start, because ZooKeeper ${release.name} rejects ${config.file}: ${serverError}`
-  return no('config.rejected', problem, 'Correct the file')
-}
-
-/** What the parser sees on the member's host. */
-export function viewOf(
-  { config, dynamic, survey }: NextStart,
-  id: number,
-  myid: string | null | undefined,
-): ServerView {
-  const nextDynamicBytes = bytesOf(survey.files.next)
-  return {
-    flags: new Map([...config.flags].map(([key, { value }]) => [key, value])),
-    properties(path) {
-      if (path === config.file) return config.properties
-      if (path === config.dynamic?.file) return dynamic ?? 'missing'
-      // The only other file that the parser opens is zoo.cfg.dynamic.next, which an unfinished reconfig leaves.
-      return nextDynamicBytes === undefined ? 'missing' : parseProperties(nextDynamicBytes)
-    },
-    // An unread myid is assumed to be right, so that the rest can be checked.
-    myid: () => (myid === null ? 'missing' : { line: myid ?? String(id) }),
-    lookup: () => ({ address: PLACEHOLDER_ADDRESS }),
-    // Write permission is checked separately.
-    writable: () => true,
-  }
 }

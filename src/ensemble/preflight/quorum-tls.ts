@@ -22,19 +22,38 @@ const answerFor = (server: number | null, outcome: Outcome): Answer => ({ ...out
 
 /** Without `restarts`, the handshakes between the running members are judged. */
 export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonly Restart[]): TlsVerdict {
-  const ids = restarts.map(({ id }) => id)
-  const steps = restarts.map((step, i) => ({ ...step, faults: faultsOfRestart(evidence, step, ids.slice(0, i)) }))
-  const faults =
-    steps.length === 0
-      ? judgeHandshakes(evidence, []).faults
-      : steps.flatMap((step) => (step.serving ? step.faults : []))
-  if (faults.length > 0) return failedVerdict(evidence, faults)
+  return restarts.length === 0 ? judgeRunningMembers(evidence) : judgeRestarts(evidence, restarts)
+}
 
-  const answers = passingAnswers(evidence, ids)
-  // Starting a member that is not serving cannot cause a loss of quorum.
-  const [risk] = steps.flatMap((step) => step.faults)
-  if (risk !== undefined) {
-    answers.push(answerFor(risk.member, { ...no('quorum-tls', risk.message, ''), tolerated: true }))
+/** A state during a change, given by the ids of the members that have been restarted. */
+type Stage = readonly number[]
+
+const BEFORE_RESTARTS: Stage = []
+
+function judgeRunningMembers(evidence: readonly QuorumTls[]): TlsVerdict {
+  const { faults } = judgeHandshakes(evidence, BEFORE_RESTARTS)
+  if (faults.length > 0) return failedVerdict(evidence, faults)
+  return { answers: passingAnswers(evidence, [BEFORE_RESTARTS]), repairNeedsOutage: false }
+}
+
+function judgeRestarts(evidence: readonly QuorumTls[], restarts: readonly Restart[]): TlsVerdict {
+  const stages: Stage[] = []
+  const blockingFaults: HandshakeFault[] = []
+  const toleratedFaults: HandshakeFault[] = []
+  for (const restart of restarts) {
+    const done = stages.at(-1) ?? BEFORE_RESTARTS
+    const faults = faultsOfRestart(evidence, restart, done)
+    // Starting a member that is not serving cannot cause a loss of quorum.
+    if (restart.serving) blockingFaults.push(...faults)
+    else toleratedFaults.push(...faults)
+    stages.push([...done, restart.id])
+  }
+  if (blockingFaults.length > 0) return failedVerdict(evidence, blockingFaults)
+
+  const answers = passingAnswers(evidence, stages)
+  const [fault] = toleratedFaults
+  if (fault !== undefined) {
+    answers.push(answerFor(fault.member, { ...no('quorum-tls', fault.message, ''), tolerated: true }))
   }
   return { answers, repairNeedsOutage: false }
 }
@@ -43,17 +62,16 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
 function faultsOfRestart(
   evidence: readonly QuorumTls[],
   { id, leads }: Restart,
-  done: readonly number[],
+  done: Stage,
 ): readonly HandshakeFault[] {
   const { faults } = judgeHandshakes(evidence, [...done, id])
   return faults.filter(({ member, peers }) => leads || member === id || peers.includes(id))
 }
 
-/** A member passes only if it could be checked after each of the restarts. */
-function passingAnswers(evidence: readonly QuorumTls[], ids: readonly number[]): Answer[] {
-  const states = ids.length === 0 ? [[]] : ids.map((_, i) => ids.slice(0, i + 1))
-  const gaps = states.map((restarted) => judgeHandshakes(evidence, restarted).unchecked)
-  const { warnings } = judgeHandshakes(evidence, ids)
+/** A member passes only if it could be checked at every stage. The warnings are those of the last stage. */
+function passingAnswers(evidence: readonly QuorumTls[], stages: readonly Stage[]): Answer[] {
+  const gaps = stages.map((restarted) => judgeHandshakes(evidence, restarted).unchecked)
+  const { warnings } = judgeHandshakes(evidence, stages.at(-1)!)
   return evidence.map(({ id }) => {
     const items = gaps.map((unchecked) => ({ subject: `server ${id}`, gap: unchecked.get(id) }))
     return answerFor(id, passIfExamined(items, warnings.get(id)))

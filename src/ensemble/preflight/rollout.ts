@@ -47,30 +47,55 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   const to = [...files.values()].find((list) => isDeployed(list, members, from))
   if (to === undefined) return {}
 
-  const outdatedMembers = members.flatMap(({ id, running }) =>
-    running !== null && to.servers.has(BigInt(id)) && listChange(to, running) !== undefined ? [{ id, running }] : [],
-  )
-  const change = { from: quorumList(completeVotingView(from, to)), to: quorumList(to), leader }
-  const otherIds = [...change.to.servers.keys()].filter((id) => id !== leader)
-  const leaderLast = [...otherIds, leader]
-
+  const deployment = { from, to, files, leader }
   const leaderHasNewList = listChange(to, from) === undefined
-  if (leaderHasNewList) {
-    const isLeaderListAssumed = from.from === 'file'
-    if (isLeaderListAssumed) return judgeNewcomers(members, to)
-    // The leader already uses the new list, so each restart only brings another member in line with it.
-    const order = [...new Set([...outdatedMembers.map(({ id }) => id), ...leaderLast])]
-    return outdatedMembers.length === 0 ? {} : { rollout: { from, to, order, files } }
-  }
+  if (!leaderHasNewList) return judgePendingChange(members, deployment)
+  const isLeaderListAssumed = from.from === 'file'
+  return isLeaderListAssumed ? judgeInferredChange(members, to) : planRemainingRestarts(members, deployment)
+}
 
-  const alsoRunning = outdatedMembers.map(({ running }) => quorumList(completeVotingView(running, to)))
+interface Deployment extends Omit<Rollout, 'order'> {
+  readonly leader: number
+}
+
+function judgePendingChange(
+  members: readonly RolloutMember[],
+  { from, to, files, leader }: Deployment,
+): RolloutVerdict {
+  const current = completeVotingView(from, to)
+  const change = { from: quorumList(current), to: quorumList(to), leader }
+  const alsoRunning = outdatedMembers(members, to).map(({ running }) => quorumList(completeVotingView(running!, to)))
   const verdict = judgeRollingChange({ ...change, alsoRunning })
-  const order = verdict.safe ? restartOrder(verdict, leader) : leaderLast
-  const rollout = { from: completeVotingView(from, to), to, order, files }
-  if (verdict.safe) return { rollout }
+  if (verdict.safe) return { rollout: { from: current, to, order: restartOrder(verdict, leader), files } }
 
   const fault = splitBrainFault(verdict, listText(change.from), listText(change.to))
-  return { rollout, unsafe: withReplacementHint(fault, members, from, to) }
+  return {
+    rollout: { from: current, to, order: leaderLast(to, leader), files },
+    unsafe: withReplacementHint(fault, members, from, to),
+  }
+}
+
+/** The leader already uses the new list, so each restart only brings another member in line with it. */
+function planRemainingRestarts(
+  members: readonly RolloutMember[],
+  { from, to, files, leader }: Deployment,
+): RolloutVerdict {
+  const outdatedIds = outdatedMembers(members, to).map(({ id }) => id)
+  if (outdatedIds.length === 0) return {}
+  const order = [...new Set([...outdatedIds, ...leaderLast(to, leader)])]
+  return { rollout: { from, to, order, files } }
+}
+
+/** The members of the deployed list that report another list. */
+function outdatedMembers(members: readonly RolloutMember[], deployed: Membership): readonly RolloutMember[] {
+  return members
+    .filter(({ id }) => deployed.servers.has(BigInt(id)))
+    .filter(({ running }) => running !== null && listChange(deployed, running) !== undefined)
+}
+
+function leaderLast(list: Membership, leader: number): readonly number[] {
+  const otherIds = [...quorumList(list).servers.keys()].filter((id) => id !== leader)
+  return [...otherIds, leader]
 }
 
 /** Leaving members are not restarted, except a leader, which has to hand over the leadership. */
@@ -78,7 +103,10 @@ function restartOrder({ order }: RollingVerdict & { safe: true }, leader: number
   return order.filter(({ action, id }) => action !== 'stop' || id === leader).map(({ id }) => id)
 }
 
-/** Extends the remedy if the change replaces a dead voter. A list with both has no quorum while a third voter restarts. */
+/**
+ * Extends the remedy if the change replaces a dead voter. An intermediate list with both the dead and the new voter has
+ * no quorum while a third voter restarts.
+ */
 function withReplacementHint(
   fault: FaultOutcome,
   members: readonly RolloutMember[],
@@ -121,27 +149,39 @@ function splitBrainFault(
 }
 
 /**
- * A 3.4 server does not report its list, and the inventory may already have the new one. So the old list is inferred: a
- * member counts as new if it runs with its current zoo.cfg, and its myid was written after the start of a server that
- * still runs with an outdated zoo.cfg.
+ * A 3.4 server does not report its list, and the inventory may already have the new one. The old list is therefore
+ * inferred: it is the deployed list without the newcomers.
  */
-function judgeNewcomers(members: readonly RolloutMember[], to: Membership): RolloutVerdict {
-  // The hosts' clocks differ, so each time is corrected by the offset of its host. An unknown time counts as long ago.
-  const localTime = (survey: Survey, ms: number | undefined): number => (ms ?? 0) - (survey.clock?.minMs ?? 0)
-  const staleSurveys = members.flatMap(({ survey }) => (predatesConfig(survey) ? [survey!] : []))
-  const oldestStart = Math.min(...staleSurveys.map((survey) => localTime(survey, survey.process!.startedAtMs)))
-  const isNewcomer = ({ survey }: RolloutMember): boolean =>
-    survey !== undefined &&
-    !predatesConfig(survey) &&
-    localTime(survey, survey.files.myid?.modifiedMs) > oldestStart + SLACK_MS
-  const newcomers = members.filter(isNewcomer).map(({ id }) => id)
-
+function judgeInferredChange(members: readonly RolloutMember[], to: Membership): RolloutVerdict {
+  const newcomers = newcomerIds(members)
   const newList = quorumList(to)
   if (newcomers.length === 0 || newList.groups.size > 0) return {}
   const oldList = { ...newList, servers: new Map([...newList.servers].filter(([id]) => !newcomers.includes(id))) }
   const verdict = judgeRollingChange({ from: oldList, to: newList })
   const inferred = `${listText(oldList)} (inferred, because ${nameList(newcomers.map(String))} were set up after the others started)`
   return verdict.safe ? {} : { unsafe: splitBrainFault(verdict, inferred, listText(newList)) }
+}
+
+/**
+ * A newcomer runs with its current zoo.cfg, and its myid was written after the start of a server that still runs with an
+ * outdated zoo.cfg.
+ */
+function newcomerIds(members: readonly RolloutMember[]): readonly number[] {
+  const staleSurveys = members
+    .map(({ survey }) => survey)
+    .filter((survey) => survey !== undefined)
+    .filter(predatesConfig)
+  const oldestStart = Math.min(...staleSurveys.map((survey) => localTime(survey, survey.process!.startedAtMs)))
+  const isNewcomer = ({ survey }: RolloutMember): boolean => {
+    if (survey === undefined || predatesConfig(survey)) return false
+    return localTime(survey, survey.files.myid?.modifiedMs) > oldestStart + SLACK_MS
+  }
+  return members.filter(isNewcomer).map(({ id }) => id)
+}
+
+/** The hosts' clocks differ, so a time is corrected by the offset of its host. An unknown time counts as long ago. */
+function localTime({ clock }: Survey, hostTimeMs: number | undefined): number {
+  return (hostTimeMs ?? 0) - (clock?.minMs ?? 0)
 }
 
 /** The list to assume if no server reports one: a file with exactly these members, or else placeholder entries. */
