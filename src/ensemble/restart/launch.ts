@@ -4,17 +4,19 @@
  */
 
 import { posix } from 'node:path'
-import { comparedValue } from '../../config/compare.ts'
-import { isPublicProperty, REDACTED } from '../../config/disclosure.ts'
-import { type Member, numberOf } from '../../config/member.ts'
-import type { Release } from '../../config/release.ts'
-import { mustAgree } from '../../config/rules/shared-keys.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
-import { nameList } from '../network/model.ts'
-import { isAfterStart, isUnknownStart, nextStartOf } from '../preflight/next-start.ts'
+import { isAfterStart } from '../preflight/next-start.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Comparison, different, SAME, unknown } from './compare.ts'
+import { disclosedFlags, disclosedValue, flagsText, sharedProperties } from './launch-flags.ts'
+import {
+  compareWithPeers,
+  type LaunchComparison,
+  type PeerOptions,
+  ROOT_UID,
+  type SurveyedLaunch,
+} from './peer-launch.ts'
 
 /** What the next process of a server must keep. Journals store it, so it has no secret. */
 export interface Launch {
@@ -22,27 +24,6 @@ export interface Launch {
   readonly user?: number | 'unprivileged' | undefined
   /** The system properties by name. Undefined if no process was seen. */
   readonly flags?: Readonly<Record<string, string>> | undefined
-}
-
-export interface SurveyedLaunch {
-  readonly id: number
-  readonly survey: Survey | undefined
-}
-
-export interface LaunchComparison {
-  readonly user: Comparison | undefined
-  readonly flags: Comparison | undefined
-}
-
-const ROOT_UID = 0
-
-const keyOf = (property: string): string => property.replace(/^zookeeper\./, '')
-const disclosedValue = (name: string, value: string): string => (isPublicProperty(name) ? value : REDACTED)
-const flagText = (name: string, value: string): string => `-D${name}=${disclosedValue(name, value)}`
-
-/** The properties that change what a server does, and do not belong to one host. */
-function sharedProperties(flags: readonly string[], hasSameRole: boolean = true): ReadonlyMap<string, string> {
-  return new Map([...systemProperties(flags)].filter(([name]) => mustAgree(keyOf(name), hasSameRole)))
 }
 
 /** Call it before the stop. `isContainer` is true if a restart may apply a new definition of the container. */
@@ -61,7 +42,7 @@ export function launchOf(survey: Survey | undefined, isContainer: boolean = fals
   return {
     // A server that was started as root by mistake may return to its own user.
     user: process.uid === ROOT_UID ? undefined : process.uid,
-    flags: Object.fromEntries(keptFlags.map(([name, value]) => [name, disclosedValue(name, value)])),
+    flags: disclosedFlags(keptFlags),
   }
 }
 
@@ -124,100 +105,11 @@ function compareFlags(before: NonNullable<Launch['flags']>, survey: Survey): Com
   return unknown(`it no longer shows ${flagsText(changedFlags)}`)
 }
 
-function flagsText(flags: readonly (readonly [name: string, value: string])[]): string {
-  return flags.map(([name, value]) => flagText(name, value)).join(' ')
-}
-
 /** For a server without an earlier process and without peers. With several units, the flags may be another server's. */
 function compareWithLauncher(survey: Survey): Comparison | undefined {
   const launcherProperties = [...sharedProperties(survey.launcherFlags)]
   const units = survey.launchers.filter(({ path }) => path.endsWith('.service'))
-  if (launcherProperties.length === 0 || new Set(units.map(({ path }) => posix.basename(path))).size > 1) {
-    return undefined
-  }
-  return compareFlags(
-    Object.fromEntries(launcherProperties.map(([name, value]) => [name, disclosedValue(name, value)])),
-    survey,
-  )
-}
-
-interface PeerOptions {
-  readonly release: Release
-  /** An observer may be tuned differently from the voters. */
-  readonly votes: boolean
-}
-
-/** A server differs if no peer is like it, so a change of flags that is being rolled out is no difference. */
-export function compareWithPeers(
-  server: SurveyedLaunch,
-  peers: readonly SurveyedLaunch[],
-  options: PeerOptions,
-): LaunchComparison {
-  if (peers.length === 0) return { user: undefined, flags: undefined }
-  const runningPeers = peers.filter(({ survey }) => survey?.process !== undefined)
-  if (server.survey?.process === undefined) return unseenProcess(server)
-  if (runningPeers.length === 0) return unseenProcess(peers[0]!)
-
-  // The same account can have another uid on each host.
-  const isRoot = ({ survey }: SurveyedLaunch): boolean => survey!.process!.uid === ROOT_UID
-  const isOnlyRoot = isRoot(server) && !runningPeers.some(isRoot)
-  return {
-    user: isOnlyRoot ? different(`it runs as root, unlike ${namesOf(runningPeers)}`) : SAME,
-    flags: comparePeerFlags(server, runningPeers, options),
-  }
-}
-
-function unseenProcess({ survey }: SurveyedLaunch): LaunchComparison {
-  const gap = survey === undefined ? unknown(SETUP_GAPS.noHost) : unknown(survey.failure ?? SETUP_GAPS.noProcess)
-  return { user: gap, flags: gap }
-}
-
-const namesOf = (members: readonly SurveyedLaunch[]): string => nameList(members.map(({ id }) => String(id)))
-
-function comparePeerFlags(
-  server: SurveyedLaunch,
-  peers: readonly SurveyedLaunch[],
-  { release, votes }: PeerOptions,
-): Comparison {
-  const servers = [server, ...peers]
-  const names = [...new Set(servers.flatMap(({ survey }) => [...sharedProperties(survey!.flags, votes).keys()]))]
-  const [config, ...peerConfigs] = servers.map(runningConfigOf)
-  if (names.length > 0 && [config, ...peerConfigs].includes(undefined)) return unknown(SETUP_GAPS.noConfig)
-
-  const differingNames = names.filter((name) =>
-    peerConfigs.every((peer) => meaningIn(peer!, keyOf(name), release) !== meaningIn(config!, keyOf(name), release)),
-  )
-  // A difference is certain only if each server either shows this flag or shows all of its flags.
-  const certainNames = differingNames.filter((name) =>
-    servers.every((member) => member.survey!.flagsComplete || flagOf(member, name)),
-  )
-  if (certainNames.length === 0) {
-    const isComplete = servers.every(({ survey }) => survey!.flagsComplete)
-    return isComplete ? SAME : unknown(SETUP_GAPS.noEnvironment)
-  }
-
-  const texts = certainNames.map((name) => {
-    const ownFlag = flagOf(server, name)
-    const peerFlag = peers.map((peer) => flagOf(peer, name)).find(Boolean)
-    if (ownFlag === undefined) return `without ${peerFlag}`
-    // Different values have the same text if both are redacted.
-    return ownFlag === peerFlag ? `with another value of -D${name}` : `with ${ownFlag}`
-  })
-  return different(`it runs ${texts.join(' and ')}, unlike ${namesOf(peers)}`)
-}
-
-function meaningIn(member: Member, key: string, release: Release): string | null {
-  if (key.startsWith('jute.maxbuffer')) return String(numberOf(member, key, release))
-  return comparedValue(member, key, release).meaning
-}
-
-function flagOf({ survey }: SurveyedLaunch, name: string): string | undefined {
-  const value = systemProperties(survey!.flags).get(name)
-  return value === undefined ? undefined : flagText(name, value)
-}
-
-/** The zoo.cfg with the flags of the process alone, because a setting can be in either. */
-function runningConfigOf({ id, survey }: SurveyedLaunch): Member | undefined {
-  const next = nextStartOf(id, { ...survey!, launcherFlags: [] })
-  return isUnknownStart(next) ? undefined : next.config
+  const unitNames = new Set(units.map(({ path }) => posix.basename(path)))
+  if (launcherProperties.length === 0 || unitNames.size > 1) return undefined
+  return compareFlags(disclosedFlags(launcherProperties), survey)
 }
