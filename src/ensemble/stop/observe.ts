@@ -19,7 +19,7 @@ import { routesOf } from '../routes.ts'
 import { surveyMember } from '../survey/member.ts'
 import type { Survey } from '../survey/model.ts'
 import { surveyHost } from '../survey/survey.ts'
-import { directoriesInUse, seesOwnFiles } from './directories.ts'
+import { directoriesInUse, seesOwnFiles, type UsedDirectories } from './directories.ts'
 import type { SnapshotMember } from './forced-snapshot.ts'
 import type { StopEvidence } from './verdict.ts'
 
@@ -68,10 +68,14 @@ export async function surveyRunning(
   const myid = answer?.state === 'standalone' ? undefined : survey?.dataDir?.myid
   const id = idOf(observed) ?? myid ?? STANDALONE_ID
   const evidence = evidenceOf(id, answer, survey)
-  const surveyedServer = survey === undefined ? undefined : { id, answer, survey }
-  const usedDirectories =
-    surveyedServer && seesOwnFiles(surveyedServer) ? directoriesInUse(surveyedServer, evidence.release) : undefined
-  return { ...evidence, votes: address.role !== 'observer', observed, server, used: usedDirectories, failure }
+  return { ...evidence, votes: address.role !== 'observer', observed, server, used: ownDirectories(evidence), failure }
+}
+
+/** Undefined unless the survey shows the server's own files. */
+function ownDirectories({ id, answer, survey, release }: StopEvidence): UsedDirectories | undefined {
+  if (survey === undefined) return undefined
+  const server = { id, answer, survey }
+  return seesOwnFiles(server) ? directoriesInUse(server, release) : undefined
 }
 
 /** Queries and surveys a server on this machine. If its zoo.cfg cannot be read, it is only surveyed. */
