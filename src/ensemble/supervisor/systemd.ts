@@ -1,13 +1,10 @@
 /* A server that is a systemd service, whether zkops derives its commands or the inventory has them. */
-import { REDACTED } from '../../config/disclosure.ts'
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
-import { SUSPECT_NAME } from '../../support/secrets.ts'
 import { call } from '../../support/shell-words.ts'
-import { CutShortError, commandAction, type Route, wrapped } from './command.ts'
+import { commandAction, type Route, wrapped } from './command.ts'
 import { askHost, type HostOutput } from './host.ts'
-import type { Actions, MemberAction, ServiceState, Supervisor } from './model.ts'
+import type { Actions, MemberAction } from './model.ts'
 
 /** The properties that `describe_unit` prints. */
 export type UnitProperties = Readonly<Record<string, string | undefined>>
@@ -21,9 +18,7 @@ export interface UnitFacts {
   readonly missing: readonly string[]
 }
 
-const SECRET_VALUE = new RegExp(`(${SUSPECT_NAME}["']? *[=:]).*`, 'i')
-
-function parseProperties(output: HostOutput): UnitProperties {
+export function parseUnitProperties(output: HostOutput): UnitProperties {
   return Object.fromEntries(output.lines('unit').map((line) => line.split(/=(.*)/s, 2)))
 }
 
@@ -42,7 +37,7 @@ export async function examineUnit(
   const output = await askHost(route, scriptLines, { signal })
   return {
     name,
-    properties: parseProperties(output),
+    properties: parseUnitProperties(output),
     dependents: output.lines('dependents'),
     missing: output.lines('missing'),
   }
@@ -80,25 +75,6 @@ export function unitActions({ name, dependents }: UnitFacts, route: Route): Acti
   }
 }
 
-/** Classifies the current properties of a unit by comparing them with the two earlier readings. */
-export function unitStateOf(
-  beforeStart: UnitProperties,
-  firstAfterStart: UnitProperties,
-  current: UnitProperties,
-): ServiceState['kind'] {
-  const { LoadState, ActiveState, SubState, NRestarts, InactiveExitTimestampMonotonic: startedAt } = current
-  if (LoadState !== 'loaded') return 'unknown'
-  if (ActiveState === 'active') return 'running'
-  // A stop often leaves a unit failed, because the JVM exits with 143, and a command may return before the start. A
-  // failure therefore counts only if the start time has changed.
-  const hasStarted = startedAt !== beforeStart.InactiveExitTimestampMonotonic
-  if (ActiveState === 'failed' && hasStarted) return 'failed'
-  if (ActiveState === 'failed' || ActiveState === 'inactive') return 'stopped'
-  return SubState === 'auto-restart' && Number(NRestarts) > Number(firstAfterStart.NRestarts)
-    ? 'crash-loop'
-    : 'starting'
-}
-
 /** The unit of an init script stays active after a crash, and then ignores a start. Such a unit is stopped first. */
 export function withStopOfExited({ name, properties }: UnitFacts, actions: Actions): Actions {
   const { stop } = actions
@@ -108,56 +84,4 @@ export function withStopOfExited({ name, properties }: UnitFacts, actions: Actio
     await inner()
   })
   return { ...actions, start }
-}
-
-/** Adds `state` to the actions. If a start or restart fails, its error also gets the unit's status and journal. */
-export function withUnitState(
-  { name, properties }: UnitFacts,
-  actions: Actions,
-  route: Route,
-): Actions & Pick<Supervisor, 'state'> {
-  let beforeStart = properties
-  let firstAfterStart: UnitProperties | undefined
-
-  /** Empty if the host cannot be queried. */
-  async function readProperties(signal: AbortSignal): Promise<UnitProperties> {
-    const output = await askHost(route, [call('describe_unit', name)], { signal }).catch(nullOnFailure)
-    return output === null ? {} : parseProperties(output)
-  }
-
-  async function readStatusAndJournal(signal: AbortSignal): Promise<string> {
-    const output = await askHost(route, [call('unit_report', name)], { signal }).catch(nullOnFailure)
-    const journal = output?.lines('journal') ?? []
-    const status = [`${name}:`, ...(output?.lines('report') ?? [])].join(' ')
-    const lines = journal.length === 0 ? [status] : [status, 'The end of its journal:', ...journal]
-    return lines.map((line) => line.replace(SECRET_VALUE, `$1${REDACTED}`)).join('\n')
-  }
-
-  async function runStart(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    beforeStart = { ...beforeStart, ...(await readProperties(signal)) }
-    firstAfterStart = undefined
-    try {
-      await inner()
-    } catch (error) {
-      if (!isCode(error, 'stopped.command') || error instanceof CutShortError) throw error
-      if ((await readProperties(signal)).LoadState !== 'loaded') throw error
-      const hint = [error.hint, await readStatusAndJournal(signal)].filter((text) => text != null).join('\n')
-      throw new ZkopsError('stopped.command', error.message, { hint, cause: error })
-    }
-  }
-
-  async function state(signal: AbortSignal): Promise<ServiceState> {
-    const current = await readProperties(signal)
-    if (current.LoadState === undefined) return { kind: 'unknown' }
-    firstAfterStart ??= current
-    const kind = unitStateOf(beforeStart, firstAfterStart, current)
-    return kind === 'failed' || kind === 'crash-loop' ? { kind, reason: await readStatusAndJournal(signal) } : { kind }
-  }
-
-  return {
-    ...actions,
-    restart: wrapped(actions.restart, undefined, runStart),
-    start: wrapped(actions.start, undefined, runStart),
-    state,
-  }
 }
