@@ -3,11 +3,7 @@
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import type { CommandValues, Executor } from '../../net/remote/command.ts'
-import { ZkopsError } from '../../support/errors.ts'
-import { warn } from '../../support/warn.ts'
-import { predatesConfig } from '../preflight/next-start.ts'
 import type { Survey } from './model.ts'
-import { directoryAt, directoryConflicts } from './places.ts'
 import { surveyHost, withoutVersion } from './survey.ts'
 
 /** Absolute paths on the member's host. Null if unknown. */
@@ -17,9 +13,9 @@ export interface LocatedMember extends MemberPaths {
   readonly survey: Survey
 }
 
-type Locatable = Executor & { readonly ports: Pick<InventoryServer['ports'], 'client' | 'secure'> }
+export type Locatable = Executor & { readonly ports: Pick<InventoryServer['ports'], 'client' | 'secure'> }
 
-const TIMEOUT_MS = 60_000
+export const LOCATE_TIMEOUT_MS = 60_000
 
 /** The inventory takes precedence over the configuration. A guessed configuration may be another server's. */
 function memberPaths(listedPaths: MemberPaths, survey: Survey | undefined): MemberPaths {
@@ -45,28 +41,38 @@ export async function locateMember(
   server: Locatable,
   { signal }: { readonly signal: AbortSignal },
 ): Promise<LocatedMember> {
-  const locate = async (port: number | 'any' | null, executor = server): Promise<LocatedMember> => {
-    const options = { signal, port, assumesUser: true, withInstallation: true, timeoutMs: TIMEOUT_MS }
-    const { survey, failure } = await surveyHost(executor, options)
-    if (failure !== undefined) throw failure
-    return { ...memberPaths(executor, survey), survey: survey! }
-  }
-
   const { client, secure } = server.ports
-  let located = await locate(client ?? secure)
+  let located = await locateByPort(server, client ?? secure, signal)
   // The plaintext port may only be the inventory's default.
-  if (located.config === null && client !== null && secure !== null) located = await locate(secure)
+  if (located.config === null && client !== null && secure !== null) {
+    located = await locateByPort(server, secure, signal)
+  }
   // A container has one server, and may publish its client port under another number.
-  if (located.config === null && containerOf(server) !== undefined) located = await locate('any')
+  if (located.config === null && containerOf(server) !== undefined) located = await locateByPort(server, 'any', signal)
 
-  // A stopped container without a readable zoo.cfg is surveyed again with the directories of its image.
-  const { state, files, imageDirectories = [] } = located.survey
+  const imagePaths = fallbackImagePaths(server, located.survey)
+  return imagePaths === undefined ? located : locateByPort({ ...server, ...imagePaths }, 'any', signal)
+}
+
+async function locateByPort(
+  server: Locatable,
+  port: number | 'any' | null,
+  signal: AbortSignal,
+): Promise<LocatedMember> {
+  const options = { signal, port, assumesUser: true, withInstallation: true, timeoutMs: LOCATE_TIMEOUT_MS }
+  const { survey, failure } = await surveyHost(server, options)
+  if (failure !== undefined) throw failure
+  return { ...memberPaths(server, survey), survey: survey! }
+}
+
+/** The directories of the image, if the member is a stopped container without a readable zoo.cfg. */
+function fallbackImagePaths(listedPaths: MemberPaths, survey: Survey): Omit<MemberPaths, 'config'> | undefined {
+  const { state, files, imageDirectories = [] } = survey
   const [dataDir, imageLogDir = null] = imageDirectories
   const isStoppedWithoutConfig = state === 'absent' && files.config?.status !== 'read'
-  if (dataDir === undefined || !isStoppedWithoutConfig) return located
-  const contradictsInventory = server.dataDir !== null && server.dataDir !== dataDir
-  if (contradictsInventory) return located
-  return locate('any', { ...server, dataDir, dataLogDir: server.dataLogDir ?? imageLogDir })
+  if (dataDir === undefined || !isStoppedWithoutConfig) return undefined
+  const contradictsInventory = listedPaths.dataDir !== null && listedPaths.dataDir !== dataDir
+  return contradictsInventory ? undefined : { dataDir, dataLogDir: listedPaths.dataLogDir ?? imageLogDir }
 }
 
 /** The zoo.cfg in the inventory, or else the one that `exec` finds. Null if there is neither. */
@@ -79,69 +85,6 @@ export async function configPathOf(server: InventoryServer, signal: AbortSignal)
     signal.throwIfAborted()
     return null
   }
-}
-
-/**
- * Like `locateMember`, but throws `usage` if the directories are unknown, and `refused.executor` if they are another
- * member's. If the host contradicts the inventory, a change gets `refused.directories`, and any other command a warning.
- */
-export async function locateDirectories(
-  server: InventoryServer,
-  signal: AbortSignal,
-  isChange = false,
-): Promise<LocatedMember & { readonly dataDir: string }> {
-  const { id } = server
-  const located = await locateMember(server, { signal })
-  const { dataDir, survey } = located
-  if (dataDir === null) {
-    throw new ZkopsError('usage', `the data directory of server ${id} is unknown: ${whyUnknown(survey)}`, {
-      hint: 'Set dataDir or config for the server in zkops.yaml, and check that the user of exec can read them.',
-    })
-  }
-
-  const myid = directoryAt(survey, dataDir)?.myid ?? id
-  if (myid !== id) {
-    const message = `the exec command of server ${id} reaches server ${myid}, according to ${dataDir}/myid`
-    throw new ZkopsError('refused.executor', message, { hint: 'Correct exec or dataDir in zkops.yaml.' })
-  }
-
-  const unguided = await surveyUnguided(server, survey, signal)
-  const conflict = directoryConflicts(server, { survey, unguided, isEdited: predatesConfig(survey) }).join('; ')
-  if (conflict === '') return { ...located, dataDir }
-  const hint =
-    'Set the right dataDir, dataLogDir or config in zkops.yaml. If its zoo.cfg was edited, revert that, or activate it with "zkops roll restart".'
-  const message = `the inventory contradicts the host of server ${id}: ${conflict}`
-  if (isChange) throw new ZkopsError('refused.directories', message, { hint })
-  if (mixesInstallations(server, survey)) {
-    throw new ZkopsError('usage', `the data directories of server ${id} are unknown: ${conflict}`, { hint })
-  }
-  warn(`${message}. The paths of the inventory are read. ${hint}`)
-  return { ...located, dataDir }
-}
-
-/** Looks for the member's server without the inventory's paths, unless they have led to the zoo.cfg that it uses. */
-async function surveyUnguided(server: Locatable, survey: Survey, signal: AbortSignal): Promise<Survey | undefined> {
-  const { config, dataDir, dataLogDir, ports } = server
-  const file = survey.files.config
-  const hasFoundConfigInUse = config === null ? file !== undefined : survey.process?.config === config
-  const hasListedPath = [config, dataDir, dataLogDir].some((path) => path !== null)
-  if (hasFoundConfigInUse || !hasListedPath || containerOf(server) !== undefined) return undefined
-  // Only a running server could contradict `config`.
-  if (config !== null && survey.seesNoServer) return undefined
-  // The placeholders of exec still need the inventory's values.
-  const options = { signal, port: ports.client ?? ports.secure, isUnguided: true, timeoutMs: TIMEOUT_MS }
-  const { survey: unguidedSurvey, failure } = await surveyHost(server, options)
-  if (failure !== undefined) throw failure
-  // If the inventory names a zoo.cfg, another installation without a process is taken to be unused.
-  return config === null || unguidedSurvey?.process !== undefined ? unguidedSurvey : undefined
-}
-
-/** Whether the snapshots would come from the inventory's dataDir, and the logs from a configuration with another one. */
-export function mixesInstallations(listedPaths: MemberPaths, survey: Survey): boolean {
-  const { dataDir, dataLogDir } = survey
-  if (listedPaths.dataLogDir !== null || dataDir === undefined || dataLogDir?.path === dataDir.path) return false
-  const fileId = directoryAt(survey, listedPaths.dataDir)?.owner?.fileId
-  return fileId !== undefined && fileId !== dataDir.owner?.fileId
 }
 
 /** Why the configuration does not supply a path. */

@@ -21,43 +21,18 @@ import { InstallationRecord } from '../../datadir/installation/record.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'
 import { LIMITS } from '../../support/limits.ts'
+import type { Installation } from '../installation/model.ts'
 import { installationOf } from '../installation/parse.ts'
 import { parseDirectories } from './directories.ts'
 import { flagsIn, variablesOf, withEnvironment } from './flags.ts'
-import {
-  type ClockReading,
-  type ProcessState,
-  type RemoteFile,
-  type ServerProcess,
-  SURVEYED_FILES,
-  type Survey,
-} from './model.ts'
+import { type ClockReading, type RemoteFile, type ServerProcess, SURVEYED_FILES, type Survey } from './model.ts'
 import { type Permissions, permissionsOf } from './permissions.ts'
-
-/** The kernel counts a process's start in hundredths of a second since the boot. */
-const TICK_MS = 10
-/** The position of the start time in /proc/PID/stat, counted from the state. */
-const START_FIELD = 19
+import { processOf, stateOf } from './process.ts'
+import { readerOf, type SectionReader } from './sections.ts'
 
 const CONFIG_SOURCES = ['inventory', 'matched', 'guessed'] as const
 
 const COMMENT_LINE = /^[ \t]*[#;].*/gm
-
-/** Looks up sections by kind. All methods but `all` read the first one, and return an empty value if there is none. */
-interface SectionReader {
-  all(kind: string): readonly Section[]
-  detail(kind: string): string
-  text(kind: string): string
-  lines(kind: string): readonly string[]
-}
-
-function readerOf(sections: readonly Section[]): SectionReader {
-  const all = (kind: string): readonly Section[] => sections.filter((section) => section.kind === kind)
-  const detail = (kind: string): string => all(kind)[0]?.detail ?? ''
-  const text = (kind: string): string => utf8(all(kind)[0]?.body ?? '')
-  const lines = (kind: string): readonly string[] => text(kind).split('\n').filter(Boolean)
-  return { all, detail, text, lines }
-}
 
 interface ParseOptions {
   readonly assumesUser?: boolean | undefined
@@ -73,31 +48,17 @@ export function parseSurvey(
   const files: Survey['files'] = Object.fromEntries(
     SURVEYED_FILES.flatMap((kind) => all(kind).map((section) => [kind, fileOf(section)])),
   )
-  const launchers = all('launcher').map(fileOf)
-  const launcherText = launchers.map(({ content }) => utf8(content).replace(COMMENT_LINE, '')).join('\n')
-  const variables = variablesOf(launcherText, lines('environment'))
-
   const process = processOf(reader)
   const recordParts = all('installation').map(({ body }) => utf8(body))
   const record = new InstallationRecord(recordParts.join('\n'))
-  const installation = installationOf(
-    record,
-    process === undefined ? undefined : { pid: process.pid, words: lines('process') },
-  )
-  const { jvm } = installation
-  // For a running server, `jvm` has the flags of the process, which may differ from those now in the launcher's files.
-  // For a stopped one, it already describes the next start.
-  const launcherFlags =
-    process === undefined
-      ? (jvm?.flags ?? flagsIn(text('inherited') + launcherText, variables))
-      : flagsIn(launcherText, variables)
+  const installation = installationOf(record, process && { pid: process.pid, words: lines('process') })
 
-  const paths = text('paths').split('\n')
-  const [_configPath, ...dataPaths] = paths
+  const [configPath, ...dataPaths] = text('paths').split('\n')
+  const [dataPath, logPath] = dataPaths
   const permissions = permissionsOf(sections, record, dataPaths.filter(Boolean), assumesUser)
   const directories = parseDirectories(sections, permissions)
-  const [configDir, dataDir, dataLogDir] = paths.map((wanted) => directories.find(({ path }) => path === wanted))
-  const isEnvironmentRead = all('environment').some(({ error }) => error === undefined)
+  const directoryAt = (wanted: string | undefined) => directories.find(({ path }) => path === wanted)
+
   return {
     hostname: detail('host'),
     identity: [detail('host'), ...lines('host'), files.config?.path].join(' '),
@@ -108,21 +69,44 @@ export function parseSurvey(
     installation: withInstallation && all('installation').length > 0 ? installation : undefined,
     user: permissions.user,
     callerUid: accountFromId(detail('grants'))?.uid,
-    flags: withEnvironment(jvm?.flags ?? launcherFlags, variablesOf('', lines('environment'))),
-    flagsComplete: jvm?.origin === 'process' && jvm.isExact && isEnvironmentRead,
-    launcherFlags,
-    variables,
-    launchers,
+    ...launchFacts(reader, installation, process),
     configSource: files.config === undefined ? undefined : CONFIG_SOURCES.find((source) => source === detail('source')),
     files,
-    configDir,
-    dataDir,
-    dataLogDir,
+    configDir: directoryAt(configPath),
+    dataDir: directoryAt(dataPath),
+    dataLogDir: directoryAt(logPath),
     directories,
     imageDirectories: lines('image'),
     paths: openedPaths(permissions),
     absent: lines('absent'),
     logging: loggingFacts(reader),
+  }
+}
+
+type LaunchFacts = Pick<Survey, 'flags' | 'flagsComplete' | 'launcherFlags' | 'variables' | 'launchers'>
+
+function launchFacts(
+  { all, text, lines }: SectionReader,
+  { jvm }: Installation,
+  process: ServerProcess | undefined,
+): LaunchFacts {
+  const launchers = all('launcher').map(fileOf)
+  const launcherText = launchers.map(({ content }) => utf8(content).replace(COMMENT_LINE, '')).join('\n')
+  const variables = variablesOf(launcherText, lines('environment'))
+
+  // For a running server, `jvm` has the flags of the process, which may differ from those now in the launcher's files.
+  // For a stopped one, it already describes the next start.
+  const launcherFlags =
+    process === undefined
+      ? (jvm?.flags ?? flagsIn(text('inherited') + launcherText, variables))
+      : flagsIn(launcherText, variables)
+  const isEnvironmentRead = all('environment').some(({ error }) => error === undefined)
+  return {
+    flags: withEnvironment(jvm?.flags ?? launcherFlags, variablesOf('', lines('environment'))),
+    flagsComplete: jvm?.origin === 'process' && jvm.isExact && isEnvironmentRead,
+    launcherFlags,
+    variables,
+    launchers,
   }
 }
 
@@ -161,48 +145,6 @@ function fileOf({ detail, body, error: failure }: Section): RemoteFile {
     content: body,
     modifiedMs: seconds ? 1000 * Number(seconds) : undefined,
     error,
-  }
-}
-
-/** `stat` begins with the state letter of /proc/PID/stat. T is stopped by a signal, and t by a debugger. */
-function stateOf(process: string, stat: string): ProcessState {
-  if (process === 'absent') return 'absent'
-  if (/^[Tt] /.test(stat)) return 'suspended'
-  return /^[A-Z] /.test(stat) ? 'running' : 'unknown'
-}
-
-const ARGUMENT_OF_MAIN_CLASS = /^org\.apache\.zookeeper\.server\..*Main\n(.+)/m
-
-/** A descriptor and its target, such as "45 /data/version-2/log.100000001 (deleted)". */
-const OPEN_LOG_LINE = /^\d+ (\/.*\/log\.[0-9a-f]+)( \(deleted\))?$/gm
-
-function processOf({ detail, text }: SectionReader): ServerProcess | undefined {
-  if (!/^\d+$/.test(detail('process'))) return undefined
-  const field = (name: string): number | undefined => {
-    const digits = new RegExp(`^${name}\\s+(\\d+)`, 'm').exec(text('status'))?.[1]
-    return digits === undefined ? undefined : Number(digits)
-  }
-  const bootSeconds = field('btime')
-  const swappedKib = field('VmSwap:')
-  const ticks = detail('stat').split(' ')[START_FIELD]
-  return {
-    pid: Number(detail('process')),
-    // The line has the real uid first, and then the effective one.
-    uid: field('Uid:\\s+\\d+'),
-    startedAtMs: bootSeconds && ticks ? 1000 * bootSeconds + TICK_MS * Number(ticks) : undefined,
-    swappedBytes: swappedKib === undefined ? undefined : 1024 * swappedKib,
-    // Only the owner of a process may list its descriptors.
-    openFiles: Number(detail('descriptors')) || undefined,
-    maxOpenFiles: field('Max open files'),
-    cwd: detail('cwd') || undefined,
-    config: ARGUMENT_OF_MAIN_CLASS.exec(text('process'))?.[1],
-    logDirectory: detail('logs') || undefined,
-    openLogs: [...text('open').matchAll(OPEN_LOG_LINE)].map(([, path, deleted]) => ({
-      path: path!,
-      isDeleted: deleted !== undefined,
-    })),
-    sharesMounts: detail('namespace') === 'shared',
-    javaVersion: /^JAVA_VERSION="(.*)"/m.exec(text('java'))?.[1],
   }
 }
 

@@ -20,17 +20,9 @@ import {
 } from '../../datadir/access/permissions.ts'
 import { type ServerUser, type ServiceEvidence, serverUserOf } from '../../datadir/access/server-user.ts'
 import { HOST, type InstallationRecord, serviceOf } from '../../datadir/installation/record.ts'
-import { type Section, utf8 } from '../../net/remote/frame.ts'
-
-interface Mount {
-  /** The mount point without a trailing slash, which makes it empty for the root directory. */
-  readonly point: string
-  readonly readOnly: boolean
-  /** A read-only bind mount of exec, such as a sidecar's. The server may still write through its own mount. */
-  readonly isView: boolean
-  /** The source directory within the mounted file system. */
-  readonly root: string | undefined
-}
+import type { Section } from '../../net/remote/frame.ts'
+import { findMount, type Mount, parseMount } from './mounts.ts'
+import { readerOf } from './sections.ts'
 
 export interface Permissions {
   readonly user: ServerUser | undefined
@@ -47,54 +39,64 @@ export function permissionsOf(
   roots: readonly string[],
   assumesUser: boolean,
 ): Permissions {
-  const findSection = (kind: string): Section | undefined => sections.find((candidate) => candidate.kind === kind)
-  const sectionText = (kind: string): string => utf8(findSection(kind)?.body ?? '')
-  const process = credentialsOf(sectionText('status'))
-  const mounts = sectionText('mounts')
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => parseMount(line, { isServerMount: process !== undefined }))
-  const inodes = parseInodes(sectionText('owners'), sectionText('acls'))
+  const { detail, text, lines } = readerOf(sections)
+  const process = credentialsOf(text('status'))
+  const mounts = lines('mounts').map((line) => parseMount(line, { isServerMount: process !== undefined }))
+  const inodes = parseInodes(text('owners'), text('acls'))
 
-  const evidence = {
+  const userEvidence = {
     process,
     services: servicesOf(record),
     servicesProblem: record.get(HOST, 'problem'),
-    container: accountFromId(findSection('container')?.detail ?? ''),
+    container: accountFromId(detail('container')),
     directories: roots,
     inodeOf: (path: string) => inodes.get(path),
   }
   // A server whose process is not seen may have other mounts than exec, or a launcher that changes the owners. Its user
   // therefore stays unknown, unless `assumesUser` is set.
-  const user = evidence.process !== undefined || assumesUser ? serverUserOf(evidence) : undefined
-  const execAccount = accountFromId(findSection('grants')?.detail ?? '')
-  const grants = parseGrants(sectionText('grants'))
+  const user = process !== undefined || assumesUser ? serverUserOf(userEvidence) : undefined
 
-  // The longest mount point that contains the path applies. Among equal ones, the last mount hides the others.
-  const mountOf = (realPath: string): Mount | undefined =>
-    mounts
-      .filter(({ point }) => `${realPath}/`.startsWith(`${point}/`))
-      .sort((a, b) => a.point.length - b.point.length)
-      .at(-1)
+  const fileSystem = {
+    mounts,
+    inodes,
+    execAccount: accountFromId(detail('grants')),
+    grants: parseGrants(text('grants')),
+  }
   return {
     user,
     inodes,
-    mountOf,
+    mountOf: (realPath) => findMount(mounts, realPath),
     check(path, rights, { inode, realPath } = {}) {
-      const mount = realPath === undefined ? undefined : mountOf(realPath)
-      const view: FileSystemView = {
-        inodeOf: evidence.inodeOf,
-        readOnlyMountOf: () => (mount?.readOnly && !mount.isView ? mount.point || '/' : undefined),
-        caller: execAccount,
-        isGranted(entry, wanted) {
-          // On a read-only mount, a denied write says nothing about the permissions, so the answer is unknown.
-          const wantsWrite = (wanted & WRITE) !== 0
-          if (wantsWrite && (mount ?? mountOf(entry))?.readOnly) return undefined
-          const granted = grants.get(entry)
-          return granted === undefined ? undefined : (granted & wanted) === wanted
-        },
-      }
-      return permissionOf(user, view, path, rights, inodes.get(path) ?? inode)
+      return permissionOf(user, viewAt(fileSystem, realPath), path, rights, inodes.get(path) ?? inode)
+    },
+  }
+}
+
+interface SurveyedFileSystem {
+  readonly mounts: readonly Mount[]
+  readonly inodes: Permissions['inodes']
+  readonly execAccount: FileSystemView['caller']
+  /** The rights of that account, by path. */
+  readonly grants: ReadonlyMap<string, number>
+}
+
+/** The file system as the check of one path sees it. Without `realPath`, the mount of that path is unknown. */
+function viewAt(
+  { mounts, inodes, execAccount, grants }: SurveyedFileSystem,
+  realPath: string | undefined,
+): FileSystemView {
+  const mount = realPath === undefined ? undefined : findMount(mounts, realPath)
+  const isReadOnlyForServer = mount?.readOnly && !mount.isView
+  return {
+    inodeOf: (path) => inodes.get(path),
+    readOnlyMountOf: () => (isReadOnlyForServer ? mount.point || '/' : undefined),
+    caller: execAccount,
+    isGranted(path, wanted) {
+      // On a read-only mount, a denied write says nothing about the permissions, so the answer is unknown.
+      const wantsWrite = (wanted & WRITE) !== 0
+      if (wantsWrite && (mount ?? findMount(mounts, path))?.readOnly) return undefined
+      const granted = grants.get(path)
+      return granted === undefined ? undefined : (granted & wanted) === wanted
     },
   }
 }
@@ -128,15 +130,4 @@ function servicesOf(record: InstallationRecord): readonly ServiceEvidence[] {
 export function inodeOf([uid, gid, mode, name]: readonly [string, string, string, string], hasAcl: boolean): Inode {
   const user = name === 'UNKNOWN' ? undefined : name
   return { uid: Number(uid), gid: Number(gid), mode: Number.parseInt(mode, 8), user, hasAcl }
-}
-
-function parseMount(line: string, { isServerMount }: { readonly isServerMount: boolean }): Mount {
-  const [point = '', ...options] = line.split(' ')
-  // The kernel escapes whitespace and backslashes in a mount point as three octal digits.
-  const unescapedPoint = point.replace(/\\([0-7]{3})/g, (_, code: string) =>
-    String.fromCharCode(Number.parseInt(code, 8)),
-  )
-  const [mountOption, superblockOption, root] = options
-  const isView = !isServerMount && mountOption === 'ro' && superblockOption === 'rw'
-  return { point: unescapedPoint.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root }
 }

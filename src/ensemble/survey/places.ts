@@ -6,6 +6,8 @@ import { withoutVersion } from './survey.ts'
 const SETTINGS = ['dataDir', 'dataLogDir'] as const
 
 type Setting = (typeof SETTINGS)[number]
+type ListedPaths = Readonly<Record<Setting, string | null>>
+/** A path, with the details of its directory if that was surveyed. */
 type Place = Pick<Directory, 'path'> & Partial<Directory>
 
 /** The data directories according to one source. */
@@ -54,42 +56,47 @@ function configuredPlaces(survey: Survey | undefined): Places | undefined {
 }
 
 /** Describes each directory that the inventory names, itself or through its `config`, and that the host contradicts. */
-export function directoryConflicts(
-  listedPaths: Readonly<Record<Setting, string | null>>,
-  { survey, unguided, isEdited }: HostEvidence,
-): readonly string[] {
+export function directoryConflicts(listedPaths: ListedPaths, evidence: HostEvidence): readonly string[] {
+  const inventory = inventoryPlaces(listedPaths, evidence.survey)
+  const configured = configuredPlaces(evidence.survey)
+  const hostSources = hostPlaces(listedPaths, evidence)
+  return SETTINGS.flatMap((setting) => {
+    // A directory that the inventory does not list is taken from the zoo.cfg that it names.
+    const claim = inventory[setting] === undefined ? configured : inventory
+    if (claim === undefined) return []
+    return firstConflict(setting, claim, hostSources) ?? []
+  })
+}
+
+function inventoryPlaces({ dataDir, dataLogDir }: ListedPaths, survey: Survey): Places {
   const placeOf = (path: string | null): Place | undefined =>
     path === null ? undefined : (directoryAt(survey, path) ?? { path })
-  const inventory = {
-    source: 'the inventory',
-    dataDir: placeOf(listedPaths.dataDir),
-    dataLogDir: placeOf(listedPaths.dataLogDir),
-  }
-  const configured = configuredPlaces(survey)
+  return { source: 'the inventory', dataDir: placeOf(dataDir), dataLogDir: placeOf(dataLogDir) }
+}
 
-  const comparableConfigs = [survey, unguided]
+/** The directories according to each source on the host: its configurations, and possibly the process. */
+function hostPlaces(listedPaths: ListedPaths, { survey, unguided, isEdited }: HostEvidence): readonly Places[] {
+  const configs = [survey, unguided]
     .filter((hostSurvey) => hostSurvey !== undefined && isComparable(hostSurvey.dataDir, hostSurvey))
     .map(configuredPlaces)
     .filter((places) => places !== undefined)
-  const hasListedPath = listedPaths.dataDir !== null || listedPaths.dataLogDir !== null
-  const openLogDirectory = directoryAt(survey, survey.process?.logDirectory ?? null)
-  // The process is consulted only if zoo.cfg was edited or cannot be compared. If the process has read this zoo.cfg, a
-  // log that is open elsewhere was moved, and the inventory is right.
-  const needsProcess = (isEdited || comparableConfigs.length === 0) && hasListedPath
-  const hostSources: readonly Places[] =
-    needsProcess && isComparable(openLogDirectory, survey)
-      ? [...comparableConfigs, { source: 'the running process', dataLogDir: openLogDirectory }]
-      : comparableConfigs
+  if (listedPaths.dataDir === null && listedPaths.dataLogDir === null) return configs
+  // If the process has read this zoo.cfg, a log that is open elsewhere was moved, and the inventory is right.
+  if (configs.length > 0 && !isEdited) return configs
 
-  return SETTINGS.flatMap((setting) => {
-    // A directory that the inventory does not list is taken from the zoo.cfg that it names.
-    const claimingSource = inventory[setting] === undefined ? configured : inventory
-    const claimedPlace = claimingSource?.[setting]
-    if (claimedPlace === undefined) return []
-    const conflictingSource = hostSources.find(
-      ({ [setting]: place }) => place !== undefined && !isSamePlace(claimedPlace, place),
-    )
-    if (conflictingSource === undefined) return []
-    return `its ${setting} is ${claimedPlace.path} in ${claimingSource!.source}, but ${conflictingSource[setting]!.path} in ${conflictingSource.source}`
-  })
+  const openLogDirectory = directoryAt(survey, survey.process?.logDirectory ?? null)
+  if (!isComparable(openLogDirectory, survey)) return configs
+  return [...configs, { source: 'the running process', dataLogDir: openLogDirectory }]
+}
+
+function firstConflict(setting: Setting, claim: Places, hostSources: readonly Places[]): string | undefined {
+  const claimed = claim[setting]
+  if (claimed === undefined) return undefined
+  for (const host of hostSources) {
+    const found = host[setting]
+    if (found !== undefined && !isSamePlace(claimed, found)) {
+      return `its ${setting} is ${claimed.path} in ${claim.source}, but ${found.path} in ${host.source}`
+    }
+  }
+  return undefined
 }

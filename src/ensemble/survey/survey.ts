@@ -3,7 +3,7 @@ import { installationLibrary } from '../../datadir/installation/script.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
-import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
+import { packagedScript, runScript, type ScriptOptions, type ScriptResult } from '../../net/remote/script.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Survey } from './model.ts'
 import { parseSurvey } from './parse.ts'
@@ -55,27 +55,48 @@ async function runSurvey(
   options: SurveyOptions & ScriptOptions,
   prelude = '',
 ): Promise<SurveyResult> {
-  const { id } = executor
-  const { config, ...listedPaths } = options.isUnguided ? { config: null, dataDir: null, dataLogDir: null } : executor
-  const { dataDir = listedPaths.dataDir, dataLogDir = listedPaths.dataLogDir, port, diagnosis, paths = [] } = options
-  const directories = [dataDir, dataLogDir].map(withoutVersion)
-  const switches = [diagnosis, options.withInstallation].map((isSet) => (isSet ? 'yes' : ''))
-  const args = [String(id), String(port ?? ''), config ?? '', ...directories, ...switches, ...paths]
+  const args = scriptArguments(executor, options)
   const script = `${prelude}\n${surveyScript(containerOf(executor) !== undefined)}`
   const result = await runScript(executor, script, { ...options, args })
 
-  const { failure, startedMs } = result
-  const partialSections = diagnosis ? usablePartialSections(result.sections) : []
-  const sections = failure === undefined ? result.sections : partialSections
-  const hasHost = sections.some(({ kind }) => kind === 'host')
-  const assumesUser = options.assumesUser ?? diagnosis
-  const withInstallation = options.withInstallation || diagnosis
-  const survey = hasHost ? parseSurvey({ sections, startedMs }, { assumesUser, withInstallation }) : undefined
-  if (survey !== undefined || failure !== undefined || prelude === '') return { survey, failure }
+  const survey = parseResult(result, options)
+  // A script that ends without a failure before the survey begins has exited in its prelude.
+  const hasPreludeFailed = prelude !== '' && survey === undefined && result.failure === undefined
+  return { survey, failure: hasPreludeFailed ? preludeError(executor, result) : result.failure }
+}
 
-  // The script has ended in a temporary container before the survey began, so the prelude has failed.
-  const message = `cannot copy the configuration of server ${id} into a temporary container: ${result.stderr}`
-  return { survey, failure: new ZkopsError('stopped.command', message, { hint: 'Add "--user root" to exec.' }) }
+const NO_PATHS = { config: null, dataDir: null, dataLogDir: null }
+
+/** The positional arguments of survey.sh. An unknown value and a switch that is off are empty. */
+function scriptArguments(executor: Executor, options: SurveyOptions): readonly string[] {
+  const listed = options.isUnguided ? NO_PATHS : executor
+  const { dataDir = listed.dataDir, dataLogDir = listed.dataLogDir, paths = [] } = options
+  return [
+    String(executor.id),
+    String(options.port ?? ''),
+    listed.config ?? '',
+    withoutVersion(dataDir),
+    withoutVersion(dataLogDir),
+    options.diagnosis ? 'yes' : '',
+    options.withInstallation ? 'yes' : '',
+    ...paths,
+  ]
+}
+
+function parseResult(result: ScriptResult, options: SurveyOptions): Survey | undefined {
+  const hasFailed = result.failure !== undefined
+  if (hasFailed && !options.diagnosis) return undefined
+  const sections = hasFailed ? usablePartialSections(result.sections) : result.sections
+  if (!sections.some(({ kind }) => kind === 'host')) return undefined
+
+  const assumesUser = options.assumesUser ?? options.diagnosis
+  const withInstallation = options.withInstallation || options.diagnosis
+  return parseSurvey({ sections, startedMs: result.startedMs }, { assumesUser, withInstallation })
+}
+
+function preludeError({ id }: Executor, { stderr }: ScriptResult): ZkopsError {
+  const message = `cannot copy the configuration of server ${id} into a temporary container: ${stderr}`
+  return new ZkopsError('stopped.command', message, { hint: 'Add "--user root" to exec.' })
 }
 
 /**

@@ -1,0 +1,33 @@
+/*
+ * The mounts in a survey, one per line: "POINT OPTION SUPERBLOCK-OPTION ROOT". They are those of the server if it is
+ * running, and otherwise those of exec.
+ */
+
+export interface Mount {
+  /** The mount point without a trailing slash, which makes it empty for the root directory. */
+  readonly point: string
+  readonly readOnly: boolean
+  /** A read-only bind mount of exec, such as a sidecar's. The server may still write through its own mount. */
+  readonly isView: boolean
+  /** The source directory within the mounted file system. */
+  readonly root: string | undefined
+}
+
+export function parseMount(line: string, { isServerMount }: { readonly isServerMount: boolean }): Mount {
+  const [point = '', ...options] = line.split(' ')
+  // The kernel escapes whitespace and backslashes in a mount point as three octal digits.
+  const unescapedPoint = point.replace(/\\([0-7]{3})/g, (_, code: string) =>
+    String.fromCharCode(Number.parseInt(code, 8)),
+  )
+  const [mountOption, superblockOption, root] = options
+  const isView = !isServerMount && mountOption === 'ro' && superblockOption === 'rw'
+  return { point: unescapedPoint.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root }
+}
+
+/** The longest mount point that contains the path applies. Among equal ones, the last mount hides the others. */
+export function findMount(mounts: readonly Mount[], realPath: string): Mount | undefined {
+  return mounts
+    .filter(({ point }) => `${realPath}/`.startsWith(`${point}/`))
+    .sort((a, b) => a.point.length - b.point.length)
+    .at(-1)
+}
