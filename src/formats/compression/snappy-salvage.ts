@@ -39,88 +39,38 @@ export interface SnappySalvage {
  * starts with it, any damage before that block is not reported as a loss.
  */
 export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
-  let pending: Uint8Array = new Uint8Array()
-  /** The input offset of the first pending byte. */
-  let offset = 0
+  const input = new PendingInput()
   /** The input offset at which the current damaged range began. Undefined outside such a range. */
   let lostFrom: number | undefined
-  let hasInputEnded = false
   let hasYieldedBlock = false
 
-  /** The block length that is stored at `at`. Undefined if it is implausible, or the block is not fully buffered. */
-  const lengthAt = (at: number): number | undefined => {
-    if (at + BLOCK_LENGTH_BYTES > pending.length) return undefined
-    const length = new DataView(pending.buffer, pending.byteOffset + at).getUint32(0)
-    if (length === 0 || length > MAX_BLOCK_BYTES) return undefined
-    const isBuffered = at + BLOCK_LENGTH_BYTES + length <= pending.length
-    return isBuffered ? length : undefined
-  }
-
-  /** Decompresses the block whose length field is at `at`. Returns undefined if it is invalid. */
-  const decodeBlockAt = (at: number): Uint8Array | undefined => {
-    const length = lengthAt(at)
-    if (length === undefined) return undefined
-    return attemptUnless(FormatError, () =>
-      decodeSnappyBlock(pending.subarray(at + BLOCK_LENGTH_BYTES, at + BLOCK_LENGTH_BYTES + length)),
-    )
-  }
-
-  const hasMagicAt = (at: number) => SNAPPY_MAGIC.every((byte, i) => pending[at + i] === byte)
-  const isEnd = (at: number) => hasInputEnded && at === pending.length
-  const isValidBoundary = (at: number) => isEnd(at) || hasMagicAt(at) || decodeBlockAt(at) !== undefined
-  const startsWithValidHeader = () =>
-    hasMagicAt(0) && pending.length >= SNAPPY_HEADER_BYTES && isValidBoundary(SNAPPY_HEADER_BYTES)
-
-  const canResumeAt = (at: number): boolean => {
-    const block = decodeBlockAt(at)
-    if (block === undefined) return false
-    return block.length === SNAPPY_BLOCK_BYTES || isValidBoundary(at + BLOCK_LENGTH_BYTES + lengthAt(at)!)
-  }
-
-  /** Finds the next block after the damaged one at the start of `pending`. Returns the number of bytes to drop. */
-  const findNextBlock = (): number => {
-    const length = lengthAt(0)
-    if (length !== undefined && isValidBoundary(BLOCK_LENGTH_BYTES + length)) return BLOCK_LENGTH_BYTES + length
-    for (let at = 1; at + BLOCK_LENGTH_BYTES < pending.length; at++) {
-      // A plausible length starts with a zero byte, which rules out most positions cheaply.
-      if (pending[at] === 0 && canResumeAt(at)) return at
-    }
-    if (hasInputEnded) return pending.length
-    // The last bytes may be the start of a length field.
-    return Math.max(0, pending.length - (BLOCK_LENGTH_BYTES - 1))
-  }
-
-  const drop = (count: number): void => {
-    pending = pending.subarray(count)
-    offset += count
-  }
   const isStreamStart = (block: Uint8Array) => !hasYieldedBlock && expectedPrefix.every((byte, i) => block[i] === byte)
 
   /** Reports the damaged range that ends at the current offset, if there is one. */
   function* reportPendingLoss(): Generator<SalvagedPiece> {
-    if (lostFrom !== undefined) yield { kind: 'lost', from: lostFrom, to: offset }
+    if (lostFrom !== undefined) yield { kind: 'lost', from: lostFrom, to: input.offset }
     lostFrom = undefined
   }
 
   function* decodePending(): Generator<SalvagedPiece> {
-    while (pending.length > 0 && (hasInputEnded || pending.length >= LOOKAHEAD_BYTES)) {
-      if (startsWithValidHeader()) {
+    while (input.canDecode()) {
+      if (input.startsWithValidHeader()) {
         yield* reportPendingLoss()
-        drop(SNAPPY_HEADER_BYTES)
+        input.drop(SNAPPY_HEADER_BYTES)
         continue
       }
 
-      const block = decodeBlockAt(0)
+      const block = input.decodeBlockAt(0)
       if (block === undefined) {
-        lostFrom ??= offset
-        drop(Math.max(1, findNextBlock()))
+        lostFrom ??= input.offset
+        input.drop(Math.max(1, input.findNextBlock()))
         continue
       }
 
       // If only the stream header is damaged, no content is lost.
       if (isStreamStart(block)) lostFrom = undefined
       yield* reportPendingLoss()
-      drop(BLOCK_LENGTH_BYTES + lengthAt(0)!)
+      input.drop(BLOCK_LENGTH_BYTES + input.lengthAt(0)!)
       hasYieldedBlock = true
       yield { kind: 'bytes', bytes: block }
     }
@@ -128,13 +78,92 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
 
   return {
     *push(piece) {
-      pending = Buffer.concat([pending, piece])
+      input.append(piece)
       yield* decodePending()
     },
     *end() {
-      hasInputEnded = true
+      input.end()
       yield* decodePending()
       yield* reportPendingLoss()
     },
+  }
+}
+
+/** The compressed input that has not been decoded yet. A position `at` counts from its first byte. */
+class PendingInput {
+  /** The input offset of the first pending byte. */
+  offset = 0
+  private pending: Uint8Array = new Uint8Array()
+  private hasInputEnded = false
+
+  append(piece: Uint8Array): void {
+    this.pending = Buffer.concat([this.pending, piece])
+  }
+
+  end(): void {
+    this.hasInputEnded = true
+  }
+
+  /** Whether enough is buffered to distinguish a damaged block from an incomplete one. */
+  canDecode(): boolean {
+    return this.pending.length > 0 && (this.hasInputEnded || this.pending.length >= LOOKAHEAD_BYTES)
+  }
+
+  /** The block length that is stored at `at`. Undefined if it is implausible, or the block is not fully buffered. */
+  lengthAt(at: number): number | undefined {
+    if (at + BLOCK_LENGTH_BYTES > this.pending.length) return undefined
+    const length = new DataView(this.pending.buffer, this.pending.byteOffset + at).getUint32(0)
+    if (length === 0 || length > MAX_BLOCK_BYTES) return undefined
+    const isBuffered = at + BLOCK_LENGTH_BYTES + length <= this.pending.length
+    return isBuffered ? length : undefined
+  }
+
+  /** Decompresses the block whose length field is at `at`. Returns undefined if it is invalid. */
+  decodeBlockAt(at: number): Uint8Array | undefined {
+    const length = this.lengthAt(at)
+    if (length === undefined) return undefined
+    return attemptUnless(FormatError, () =>
+      decodeSnappyBlock(this.pending.subarray(at + BLOCK_LENGTH_BYTES, at + BLOCK_LENGTH_BYTES + length)),
+    )
+  }
+
+  private hasMagicAt(at: number): boolean {
+    return SNAPPY_MAGIC.every((byte, i) => this.pending[at + i] === byte)
+  }
+
+  private isEnd(at: number): boolean {
+    return this.hasInputEnded && at === this.pending.length
+  }
+
+  private isValidBoundary(at: number): boolean {
+    return this.isEnd(at) || this.hasMagicAt(at) || this.decodeBlockAt(at) !== undefined
+  }
+
+  startsWithValidHeader(): boolean {
+    return this.hasMagicAt(0) && this.pending.length >= SNAPPY_HEADER_BYTES && this.isValidBoundary(SNAPPY_HEADER_BYTES)
+  }
+
+  private canResumeAt(at: number): boolean {
+    const block = this.decodeBlockAt(at)
+    if (block === undefined) return false
+    return block.length === SNAPPY_BLOCK_BYTES || this.isValidBoundary(at + BLOCK_LENGTH_BYTES + this.lengthAt(at)!)
+  }
+
+  /** Finds the next block after the damaged one at the start of `pending`. Returns the number of bytes to drop. */
+  findNextBlock(): number {
+    const length = this.lengthAt(0)
+    if (length !== undefined && this.isValidBoundary(BLOCK_LENGTH_BYTES + length)) return BLOCK_LENGTH_BYTES + length
+    for (let at = 1; at + BLOCK_LENGTH_BYTES < this.pending.length; at++) {
+      // A plausible length starts with a zero byte, which rules out most positions cheaply.
+      if (this.pending[at] === 0 && this.canResumeAt(at)) return at
+    }
+    if (this.hasInputEnded) return this.pending.length
+    // The last bytes may be the start of a length field.
+    return Math.max(0, this.pending.length - (BLOCK_LENGTH_BYTES - 1))
+  }
+
+  drop(count: number): void {
+    this.pending = this.pending.subarray(count)
+    this.offset += count
   }
 }
