@@ -12,8 +12,9 @@ import { examineMembers } from './examine-members.ts'
 import { inferStates } from './infer-states.ts'
 import type { FoundTarget, Target } from './inventory/target.ts'
 import { type FoundOptions, type ObservedTarget, observeFound } from './observe-target.ts'
-import { type Overview, overviewOf, votesOf, votingMembers } from './overview.ts'
+import { type Overview, overviewOf } from './overview.ts'
 import { areRulesKnown, quorumRules } from './quorum-rules.ts'
+import { votesOf, votingMembers } from './votes.ts'
 
 export interface AssessOptions extends FoundOptions {
   /** Treats a serving member as proof of a quorum unless another hangs. The next sample corrects a stale response. */

@@ -2,6 +2,7 @@
 
 import { isSharedLoopback } from '../net/observe/discover.ts'
 import { observeEnsemble } from '../net/observe/ensemble.ts'
+import type { Membership } from '../net/observe/membership.ts'
 import {
   addressKey,
   GUESSED_ADMIN_PORT,
@@ -43,39 +44,24 @@ export interface FoundOptions extends Omit<ObserveOptions, keyof Access | 'disco
 
 /** Queries one selected server, or the members of an earlier sample, or else all members that can be discovered. */
 export async function observeFound(foundTarget: FoundTarget, request: FoundOptions): Promise<ObservedTarget> {
-  const {
-    server: selectedId,
-    knownMembers,
-    query,
-    known: earlierSample,
-    observers,
-    thorough,
-    login,
-    ownLists,
-    keeper,
-    access,
-    signal,
-  } = request
   const { target } = foundTarget
-  const addresses = earlierSample?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
-  const idAt = (address: MemberAddress) => address.id ?? knownMembers?.[addressKey(address)]?.id
-  // An address with `peerHost` is a loopback address that several members share, so it cannot select one server.
-  const selectedAddress = addresses.find(
-    (address) => selectedId !== undefined && address.peerHost === undefined && idAt(address) === selectedId,
-  )
-
-  const options = { ...(access ?? (await accessOf(target))), knownMembers, query, observers, ownLists, keeper, signal }
-  const discover = selectedAddress === undefined && earlierSample === undefined
-  const sessionOptions = { thorough, login, writeHazard: request.writeHazard }
-  const observed = await observeEnsemble(selectedAddress === undefined ? addresses : [selectedAddress], {
-    ...options,
-    ...sessionOptions,
+  const { addresses, discover } = queryScope(target, request)
+  const access = request.access ?? (await accessOf(target))
+  const observed = await observeEnsemble(addresses, {
+    ...access,
+    knownMembers: request.knownMembers,
+    query: request.query,
+    observers: request.observers,
+    ownLists: request.ownLists,
+    keeper: request.keeper,
+    signal: request.signal,
+    thorough: request.thorough,
+    login: request.login,
+    writeHazard: request.writeHazard,
     discover,
   })
 
-  // A voting view omits observers, so the membership of an earlier sample is preferred to it.
-  const fullMembership = observed.membership?.from === 'voting-view' ? null : observed.membership
-  const membership = fullMembership ?? earlierSample?.membership ?? observed.membership
+  const membership = preferredMembership(observed.membership, request.known)
   const overview = overviewOf({ ...observed, membership })
   return {
     ...foundTarget,
@@ -84,6 +70,34 @@ export async function observeFound(foundTarget: FoundTarget, request: FoundOptio
     tookMs: observed.tookMs,
     writeHazard: observed.writeHazard,
   }
+}
+
+interface QueryScope {
+  readonly addresses: readonly MemberAddress[]
+  /** Whether to look for further members. */
+  readonly discover: boolean
+}
+
+function queryScope(target: Target, request: FoundOptions): QueryScope {
+  const earlierSample = request.known
+  const addresses = earlierSample?.members.map(({ address }) => address) ?? memberAddressesOf(target)
+  const selectedAddress = addresses.find((address) => isSelected(address, request))
+  if (selectedAddress !== undefined) return { addresses: [selectedAddress], discover: false }
+  return { addresses, discover: earlierSample === undefined }
+}
+
+function isSelected(address: MemberAddress, { server: selectedId, knownMembers }: FoundOptions): boolean {
+  if (selectedId === undefined) return false
+  // An address with `peerHost` is a loopback address that several members share, so it cannot select one server.
+  if (address.peerHost !== undefined) return false
+  const id = address.id ?? knownMembers?.[addressKey(address)]?.id
+  return id === selectedId
+}
+
+/** A voting view omits observers, so the membership of an earlier sample is preferred to it. */
+function preferredMembership(reported: Membership | null, earlierSample: FoundOptions['known']): Membership | null {
+  if (reported && reported.from !== 'voting-view') return reported
+  return earlierSample?.membership ?? reported
 }
 
 export function targetName({ ensemble, name, connect }: Target): string {

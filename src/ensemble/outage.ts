@@ -5,7 +5,8 @@
 import { type Ensemble, isQuorum } from '../config/ensemble.ts'
 import { idOf, type ObservedMember, platformOf } from '../net/observe/model.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { isServingVoter, memberName, votingMembers } from './overview.ts'
+import { memberName } from './overview.ts'
+import { isServingVoter, votingMembers } from './votes.ts'
 
 interface Observed {
   readonly members: readonly ObservedMember[]

@@ -3,7 +3,8 @@
 import type { Ensemble } from '../config/ensemble.ts'
 import { type ObservedMember, platformOf, routeFailureOf, servesInEnsemble, stateOf } from '../net/observe/model.ts'
 import { isCutOff, isUnreached } from './outage.ts'
-import { isServingVoter, type Overview, syncedObservers, syncedVoters, votesOf, votingMembers } from './overview.ts'
+import type { Overview } from './overview.ts'
+import { isServingVoter, syncedObservers, syncedVoters, votesOf, votingMembers } from './votes.ts'
 
 const isSilent = ({ answer }: ObservedMember): boolean => answer === null
 const isStopped = (member: ObservedMember): boolean => platformOf(member)?.state === 'down'

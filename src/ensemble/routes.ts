@@ -1,22 +1,14 @@
 /* Decides which members are reached through a relay in their `exec`, and provides those routes. */
 
 import { isIP } from 'node:net'
-import type { InventoryServer, Via } from '../config/inventory/inventory.ts'
-import { podOf } from '../config/inventory/pod.ts'
 import { addressesOf } from '../net/lookup.ts'
 import type { RelayPool } from '../net/relay/pool.ts'
-import type { Executor } from '../net/remote/command.ts'
 import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Route, Routes } from '../net/transport.ts'
 import { getOrInsert } from '../support/group.ts'
 import { type HostPort, unbracketed } from '../support/host-port.ts'
 import { warn } from '../support/warn.ts'
-import type { Target } from './inventory/target.ts'
-import { isPlainHost } from './network/script.ts'
-
-export type RoutedServer = Executor & { readonly via?: Via | undefined }
-
-type RoutedTarget = Pick<Target, 'ensemble' | 'servers' | 'executor' | 'timeoutMs'>
+import { listedServer, type RoutedServer, type RoutedTarget, unlistedServer } from './routed-server.ts'
 
 /** A failed lookup can take seconds, so it is not repeated for every connection. */
 const UNRESOLVED_MS = 10_000
@@ -76,17 +68,27 @@ function createRoutes(target: RoutedTarget): Routes {
       const inventoryServers: readonly RoutedServer[] = target.servers
       // A later call may come without the id that was needed to find this server.
       if (!inventoryServers.includes(server)) discoveredServers.set(host, server)
-      const key = JSON.stringify([server, host])
-      const isFallback = server.via !== 'exec'
-      // A relay that already runs is used without another lookup.
-      const needsRelay = server.via === 'exec' || pools.get(key)?.isRunning || (await isUnresolved(host))
-      if (!needsRelay) return null
-
-      const { RelayPool } = await import('../net/relay/pool.ts')
-      const pool = getOrInsert(pools, key, () => new RelayPool(server, host, execTimeoutMs(target.timeoutMs)))
-      return routeOver(pool, address.port, { isFallback, warns: target.executor === undefined })
+      return relayIfNeeded(target, server, address, isUnresolved)
     },
   }
+}
+
+/** Null if the server is reached directly. A relay is a fallback if the inventory does not ask for it. */
+async function relayIfNeeded(
+  target: RoutedTarget,
+  server: RoutedServer,
+  { host, port }: HostPort,
+  isUnresolved: (host: string) => Promise<boolean>,
+): Promise<Route | null> {
+  const poolKey = JSON.stringify([server, host])
+  const isRequested = server.via === 'exec'
+  // A relay that already runs is used without another lookup.
+  const needsRelay = isRequested || pools.get(poolKey)?.isRunning || (await isUnresolved(host))
+  if (!needsRelay) return null
+
+  const { RelayPool } = await import('../net/relay/pool.ts')
+  const pool = getOrInsert(pools, poolKey, () => new RelayPool(server, host, execTimeoutMs(target.timeoutMs)))
+  return routeOver(pool, port, { isFallback: !isRequested, warns: target.executor === undefined })
 }
 
 function routeOver(
@@ -106,57 +108,4 @@ function routeOver(
     ready: (signal) => pool.ready(port, signal).then(warnIfFallback),
     connect: (to, use, signal) => pool.connect(to, use, signal).then(warnIfFallback),
   }
-}
-
-/** Servers that share a host are distinguished by their ports. */
-export function listedServer(
-  servers: readonly InventoryServer[],
-  { host, port }: HostPort,
-): InventoryServer | undefined {
-  const onHost = servers.filter((server) => server.clientHost === host || server.host === host)
-  return onHost.find(({ ports }) => Object.values(ports).includes(port)) ?? onHost[0]
-}
-
-/**
- * The executor for a host that the inventory does not list: a member under another name, a joiner, or a server that
- * `config inventory init` discovers. Undefined unless it is certain to reach that host and not another member.
- */
-export function unlistedServer(target: RoutedTarget, host: string, id: number | null): RoutedServer | undefined {
-  const { servers, ensemble } = target
-  // A server reports this name, and it becomes an argument of `exec`.
-  if (!isPlainHost(host)) return undefined
-  const serverWithId = servers.find((server) => server.id === id)
-  if (serverWithId !== undefined && isIP(host) === 0 && firstLabel(serverWithId.host) === firstLabel(host)) {
-    return serverWithId
-  }
-
-  const { exec = null, via } = target.executor ?? commonExecutor(servers) ?? {}
-  // While no server is known, exec was given for this very host, so it needs no placeholder.
-  const isFirstContact = id === null && servers.length === 0
-  const serverId = isFirstContact ? idInName(host) : id
-  if (exec === null || serverId === null) return undefined
-
-  // Only a placeholder directs exec to this host. The id of a listed server would lead to its listed host instead.
-  const placeholderPattern = serverWithId === undefined ? /\{(host|id|pod|ordinal)\}/ : /\{host\}/
-  if (!isFirstContact && !placeholderPattern.test(exec)) return undefined
-
-  const identity = { id: serverId, host }
-  const pod = podOf(identity, [...servers, identity], ensemble)
-  return { ...identity, ...pod, exec, via, zone: null, dataDir: null, dataLogDir: null, config: null }
-}
-
-const firstLabel = (host: string): string => host.split('.')[0]!
-
-function commonExecutor(servers: readonly InventoryServer[]): InventoryServer | undefined {
-  const [first] = servers
-  return servers.every(({ exec, via }) => exec === first!.exec && via === first!.via) ? first : undefined
-}
-
-const FIRST_SERVER_ID = 1
-
-/** Guesses the value of `{id}` from the host name until the server reports its id. Pod 0 is usually server 1. */
-function idInName(host: string): number {
-  if (isIP(host) !== 0) return FIRST_SERVER_ID
-  const trailingNumber = Number(/\d+$/.exec(firstLabel(host))?.[0] ?? 0)
-  return Math.max(FIRST_SERVER_ID, trailingNumber)
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { inventoryEnsemble, type RawEnsemble } from '../../src/config/inventory/inventory.ts'
-import { listedServer, routesOf, unlistedServer } from '../../src/ensemble/routes.ts'
+import { listedServer, unlistedServer } from '../../src/ensemble/routed-server.ts'
+import { routesOf } from '../../src/ensemble/routes.ts'
 
 const KUBECTL = 'kubectl exec -i {pod} -- sh -c'
 const PODS = [0, 1, 2].map((ordinal) => ({ id: ordinal + 1, host: `zk-${ordinal}.zk-headless` }))

@@ -1,14 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import {
-  electionNotes,
-  judgeStart,
-  leaderCheck,
-  lossOf,
-  startOrderRefusal,
-  withoutForeignData,
-  withoutOutsiderData,
-} from '../../src/ensemble/start-order.ts'
+import { withoutForeignData, withoutOutsiderData } from '../../src/ensemble/election.ts'
+import { judgeStart } from '../../src/ensemble/start-order.ts'
+import { electionNotes, leaderCheck, lossOf, startOrderRefusal } from '../../src/ensemble/start-order-report.ts'
 
 const EPOCH = 1n << 32n
 

@@ -1,7 +1,8 @@
 /* Checks ensemble changes against the owner and end time of a maintenance window (`zkops maintenance start`). */
 
 import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
-import { maintenanceOf, type Silence } from '../../ensemble/state/silence.ts'
+import { maintenanceOf } from '../../ensemble/state/find-window.ts'
+import type { Silence } from '../../ensemble/state/silence.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { FindingCatalogue } from '../../support/finding.ts'
 import { findingFactory } from '../../support/finding.ts'

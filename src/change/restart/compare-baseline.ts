@@ -14,7 +14,8 @@ import {
   type DataSample,
   unknown,
 } from '../../ensemble/restart/compare.ts'
-import { compareLaunch, type Launch, type LaunchComparison } from '../../ensemble/restart/launch.ts'
+import { compareLaunch, type Launch } from '../../ensemble/restart/launch.ts'
+import type { LaunchComparison } from '../../ensemble/restart/peer-launch.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { clock } from '../../support/clock.ts'
 import { type Comparisons, regressionOf } from './aspects.ts'

@@ -1,6 +1,6 @@
 /* Checks the leader's counts of synced members against the states that the members report. */
 
-import { syncedObservers } from '../../ensemble/overview.ts'
+import { syncedObservers } from '../../ensemble/votes.ts'
 import { type RollMember, type RollView, votersIn } from './view.ts'
 
 /** Compares the leader's count of synced followers with the observed one. Undefined if it agrees or is unknown. */

@@ -2,12 +2,12 @@
 
 import type { Selector } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
+import { entersContainer } from '../../ensemble/command-routes.ts'
 import { unknownIdError } from '../../ensemble/discovery/members.ts'
 import { findInventory } from '../../ensemble/inventory/find.ts'
 import { searchContext } from '../../ensemble/inventory/search-context.ts'
 import { findListedTarget, findServers, type Target } from '../../ensemble/inventory/target.ts'
 import { isThisMachine } from '../../ensemble/member-host.ts'
-import { entersContainer } from '../../ensemble/verify-executors.ts'
 import { ignoreKinds, ZkopsError } from '../../support/errors.ts'
 import { THIS_HOST } from '../../support/host-address.ts'
 import type { DefaultInput } from '../default.ts'

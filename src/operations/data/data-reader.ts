@@ -5,9 +5,9 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ElectionMember, StoredData } from '../../ensemble/election.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
-import type { ElectionMember, StoredData } from '../../ensemble/start-order.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { completeCopy } from '../../input/member/bundles.ts'
 import { type MemberLocation, openMembers } from '../../input/member/open.ts'

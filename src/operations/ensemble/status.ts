@@ -10,7 +10,8 @@ import {
   type VoterSummary,
 } from '../../ensemble/member-status.ts'
 import type { LiveOptions, ObservedTarget } from '../../ensemble/observe-target.ts'
-import { isStandalone, type Overview, type QuorumView } from '../../ensemble/overview.ts'
+import { isStandalone, type Overview } from '../../ensemble/overview.ts'
+import type { QuorumView } from '../../ensemble/votes.ts'
 import { idOf, type ObserveOptions } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'

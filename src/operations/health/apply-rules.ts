@@ -3,7 +3,7 @@
  * still to be reported, and determine which rules lacked their data.
  */
 
-import type { findSilence } from '../../ensemble/state/silence.ts'
+import type { findSilence } from '../../ensemble/state/find-window.ts'
 import type { Alert, StoredEvent } from '../../ensemble/state/state.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { checksOf, type RuleCheck } from './checks.ts'

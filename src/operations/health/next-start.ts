@@ -5,12 +5,13 @@ import { DEFAULT_RELEASE_LINE, nearestRelease } from '../../config/release.ts'
 import { jaasPath } from '../../config/security/login-section.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { TlsMember } from '../../ensemble/network/quorum-tls.ts'
-import { memberKey, type Overview, votingMembers } from '../../ensemble/overview.ts'
+import { memberKey, type Overview } from '../../ensemble/overview.ts'
 import { type Answer, no, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { isAfterStart, isUnknownStart, predatesConfig, SLACK_MS } from '../../ensemble/preflight/next-start.ts'
 import type { HostedMember } from '../../ensemble/security/next-start.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
+import { votingMembers } from '../../ensemble/votes.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 
@@ -109,7 +110,9 @@ async function checkSecurity(
   const idsWithLogin = servingMembers.filter(({ config }) => config && jaasPath(config)).map(({ id }) => id)
   if (withNewClientStores.length + peers.length + idsWithLogin.length === 0) return []
 
-  const { checkClientStores, checkLogins, forEnsemble } = await import('../../ensemble/security/next-start.ts')
+  const { checkClientStores } = await import('../../ensemble/security/client-stores.ts')
+  const { checkLogins } = await import('../../ensemble/security/logins.ts')
+  const { forEnsemble } = await import('../../ensemble/security/next-start.ts')
   const { judgeStoresOnDisk } = await import('../../ensemble/network/quorum-tls.ts')
   const [{ faults }, ...answers] = await Promise.all([
     judgeStoresOnDisk(peers, signal),

@@ -8,12 +8,12 @@ import {
   type ElectionMember,
   electionOf,
   electorateOf,
-  judgeStart,
   lastZxidOf,
   latestFirst,
-  lossOf,
   withStarted,
-} from '../../ensemble/start-order.ts'
+} from '../../ensemble/election.ts'
+import { judgeStart } from '../../ensemble/start-order.ts'
+import { lossOf } from '../../ensemble/start-order-report.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { isInQuorum } from '../../net/observe/model.ts'
 import type { Check } from '../../support/change.ts'

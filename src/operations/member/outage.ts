@@ -1,7 +1,7 @@
 /* A repair while too few members run for a quorum. It also starts the members that a quorum needs, latest data first. */
 
 import { type MemberStep, shownSteps } from '../../change/member/steps.ts'
-import { canElect, type Election, lastZxidOf, latestFirst, withStarted } from '../../ensemble/start-order.ts'
+import { canElect, type Election, lastZxidOf, latestFirst, withStarted } from '../../ensemble/election.ts'
 import { type Applied, type Check, makePlan, type Plan, refusedPreview, withNotes } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'

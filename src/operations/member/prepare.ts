@@ -7,7 +7,7 @@
 
 import { leaseRefusal } from '../../change/member/lease.ts'
 import type { MemberStep } from '../../change/member/steps.ts'
-import { type Election, type ElectionMember, withStarted } from '../../ensemble/start-order.ts'
+import { type Election, type ElectionMember, withStarted } from '../../ensemble/election.ts'
 import {
   type Applied,
   type Check,

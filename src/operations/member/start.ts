@@ -8,17 +8,15 @@ import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
 import {
   type Election,
   type ElectionMember,
-  electionNotes,
   electionOf,
   electorateOf,
-  judgeStart,
   lastZxidOf,
-  lossOf,
-  startOrderRefusal,
   withoutForeignData,
   withoutOutsiderData,
   withStarted,
-} from '../../ensemble/start-order.ts'
+} from '../../ensemble/election.ts'
+import { judgeStart } from '../../ensemble/start-order.ts'
+import { electionNotes, lossOf, startOrderRefusal } from '../../ensemble/start-order-report.ts'
 import { minOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'

@@ -6,7 +6,7 @@
 import { inventoryFile } from '../../change/install/inventory.ts'
 import { type LiveOptions, type Target, targetFlags } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
-import { entersContainer } from '../../ensemble/verify-executors.ts'
+import { entersContainer } from '../../ensemble/command-routes.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { loginFlags } from './enable/superuser.ts'
 

@@ -6,7 +6,7 @@
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind, unreachableLoopback } from '../../config/topology.ts'
 import type { Access } from '../../ensemble/access.ts'
-import { compareWithPeers, type SurveyedLaunch } from '../../ensemble/restart/launch.ts'
+import { compareWithPeers, type SurveyedLaunch } from '../../ensemble/restart/peer-launch.ts'
 import { queryAdmin } from '../../net/admin/admin-server.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { GUESSED_ADMIN_PORT, stateOf } from '../../net/observe/model.ts'

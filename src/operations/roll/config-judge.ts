@@ -4,7 +4,7 @@
  */
 
 import { DYNAMIC_FILE, keysOf } from '../../config/file-membership.ts'
-import type { Judgement } from '../../ensemble/verify-executors.ts'
+import type { Judgement } from '../../ensemble/judge-route.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { DraftedChange } from './config-drafts.ts'

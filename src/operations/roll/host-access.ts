@@ -2,8 +2,8 @@
 
 import { posix } from 'node:path'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
+import { entersContainer } from '../../ensemble/command-routes.ts'
 import { type MemberHost, memberHost, SUDO_EXEC } from '../../ensemble/member-host.ts'
-import { entersContainer } from '../../ensemble/verify-executors.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { RollEnv } from './work.ts'

@@ -1,10 +1,10 @@
 /* The network paths that restarts will need. They are probed for the plan, and again before each restart. */
 
 import type { RollMember, RollView } from '../../change/restart/view.ts'
+import type { Judgement } from '../../ensemble/judge-route.ts'
 import type { PathReport } from '../../ensemble/network/model.ts'
 import { BLOCKED_PATH, faultsText, IDLE_CAVEAT, misdirectedText, uncheckedText } from '../../ensemble/network/paths.ts'
 import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
-import type { Judgement } from '../../ensemble/verify-executors.ts'
 import { refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { clauseList, PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'

@@ -2,10 +2,11 @@
 
 import { actionMember } from '../../change/restart/view.ts'
 import { keysOf } from '../../config/file-membership.ts'
+import { entersContainer } from '../../ensemble/command-routes.ts'
 import { factOf, factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
+import type { Judgement } from '../../ensemble/judge-route.ts'
 import { readMyId } from '../../ensemble/member-host.ts'
 import { nameList } from '../../ensemble/network/model.ts'
-import { entersContainer, type Judgement } from '../../ensemble/verify-executors.ts'
 import type { InputFault } from '../../net/remote/input-probe.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'

@@ -5,7 +5,7 @@
 
 import type { RollMember } from '../../change/restart/view.ts'
 import { isSince, releaseOf } from '../../config/release.ts'
-import type { Judgement } from '../../ensemble/verify-executors.ts'
+import type { Judgement } from '../../ensemble/judge-route.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { MemberDraft } from './draft.ts'
 import { lintDrafts } from './lint-drafts.ts'

@@ -3,7 +3,7 @@
 import type { RollMember } from '../../change/restart/view.ts'
 import { isNewerLine, NEWEST_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../config/release.ts'
 import { downgradeRefusal } from '../../config/upgrade/downgrade.ts'
-import type { Judgement } from '../../ensemble/verify-executors.ts'
+import type { Judgement } from '../../ensemble/judge-route.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'

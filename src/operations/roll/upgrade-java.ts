@@ -1,7 +1,7 @@
 /* Checks that each member's Java version can run the target release of an upgrade. Pure. */
 
 import { minimumJava, type Release, releaseOf } from '../../config/release.ts'
-import type { Judgement } from '../../ensemble/verify-executors.ts'
+import type { Judgement } from '../../ensemble/judge-route.ts'
 import { rollFinding } from './findings.ts'
 import type { MemberRuntime } from './runtime.ts'
 

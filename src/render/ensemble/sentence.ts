@@ -2,7 +2,8 @@
 
 import type { MemberHealth, VoterSummary } from '../../ensemble/member-status.ts'
 import { CUT_OFF, SINGLE_SERVER_UNRESPONSIVE } from '../../ensemble/outage.ts'
-import { neededText, type QuorumView } from '../../ensemble/overview.ts'
+import { neededText } from '../../ensemble/overview.ts'
+import type { QuorumView } from '../../ensemble/votes.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostText } from '../../support/host-port.ts'
 import { spanText } from '../common/amounts.ts'

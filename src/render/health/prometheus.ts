@@ -4,7 +4,7 @@
  */
 
 import type { MemberHealth } from '../../ensemble/member-status.ts'
-import type { QuorumView } from '../../ensemble/overview.ts'
+import type { QuorumView } from '../../ensemble/votes.ts'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
 import { hostText } from '../../support/host-port.ts'

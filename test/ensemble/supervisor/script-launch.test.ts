@@ -6,7 +6,7 @@ import {
   environmentText,
   parseEnvironment,
 } from '../../../src/ensemble/supervisor/caller-environment.ts'
-import { flagsToBorrow, userOfStopped } from '../../../src/ensemble/supervisor/script-launch.ts'
+import { flagsToBorrow, userOfStopped } from '../../../src/ensemble/supervisor/inferred-launch.ts'
 import { launcherCommand } from '../../../src/ensemble/supervisor/start-script.ts'
 
 /** A model of the assignments in zkEnv.sh and zkServer.sh. The host tests use the real scripts. */

@@ -3,7 +3,8 @@ import { containerStateOf, ownerOf } from '../../../src/ensemble/supervisor/cont
 import { dependentsCommand } from '../../../src/ensemble/supervisor/dependents.ts'
 import { stalePidFile } from '../../../src/ensemble/supervisor/pid-file.ts'
 import { hasStopped } from '../../../src/ensemble/supervisor/stopped.ts'
-import { unitObstacle, unitStateOf } from '../../../src/ensemble/supervisor/systemd.ts'
+import { unitObstacle } from '../../../src/ensemble/supervisor/systemd.ts'
+import { unitStateOf } from '../../../src/ensemble/supervisor/unit-state.ts'
 
 test.each([
   ['a server that answers', true, 'absent', false, 'no'],

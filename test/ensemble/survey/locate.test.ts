@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { mixesInstallations } from '../../../src/ensemble/survey/locate.ts'
+import { mixesInstallations } from '../../../src/ensemble/survey/locate-directories.ts'
 import { directoryConflicts } from '../../../src/ensemble/survey/places.ts'
 
 const FILE_IDS = { '/data': '1', '/link': '1', '/logs': '2', '/other': '3' }

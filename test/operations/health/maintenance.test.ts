@@ -4,13 +4,8 @@ import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
-import {
-  endMaintenance,
-  findSilence,
-  maintenanceOf,
-  silenceHealth,
-  startMaintenance,
-} from '../../../src/ensemble/state/silence.ts'
+import { findSilence, maintenanceOf } from '../../../src/ensemble/state/find-window.ts'
+import { endMaintenance, silenceHealth, startMaintenance } from '../../../src/ensemble/state/silence.ts'
 import { writeHealthState } from '../../../src/ensemble/state/state.ts'
 import { jsonText } from '../../../src/render/common/json.ts'
 import { maintenanceText, scopeText } from '../../../src/render/health/maintenance.ts'

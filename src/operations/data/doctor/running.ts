@@ -2,7 +2,7 @@
 import { isSamePath } from '../../../datadir/resolve/stores.ts'
 import { failsOnDamage } from '../../../datadir/startup/damage.ts'
 import { judgeMember } from '../../../ensemble/preflight/judge.ts'
-import type { Loaded } from '../../../ensemble/stop/files.ts'
+import type { Loaded } from '../../../ensemble/stop/loss-signs.ts'
 import { judgeStop, SAVE_TREE, type StopEvidence, stopWarning } from '../../../ensemble/stop/verdict.ts'
 import { ascending } from '../../../support/bigint.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'

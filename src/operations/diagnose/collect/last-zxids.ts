@@ -1,7 +1,7 @@
 /* Reads how far each member's files reach while there is no leader, because that decides the order of the starts. */
 
+import { lastZxidOf, withoutForeignData } from '../../../ensemble/election.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
-import { lastZxidOf, withoutForeignData } from '../../../ensemble/start-order.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { ObservedState } from '../present.ts'

@@ -1,6 +1,6 @@
 /* The steps that repair, resync and start members, in a safe order. Pure. */
 
-import { latestFirst } from '../../../ensemble/start-order.ts'
+import { latestFirst } from '../../../ensemble/election.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Draft } from '../draft.ts'
 import { isSymptom } from '../finding-roles.ts'

@@ -1,7 +1,7 @@
 /* Plans and judges the new JVM flags of each member for `roll config`. */
 
 import type { RollMember } from '../../../change/restart/view.ts'
-import type { Judgement } from '../../../ensemble/verify-executors.ts'
+import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { refusal } from '../../../support/change.ts'
 import { groupBy } from '../../../support/group.ts'
 import { rollFinding } from '../findings.ts'

@@ -2,10 +2,10 @@
 
 import { surveyOf } from '../../../change/restart/member-survey.ts'
 import { actionMember, type RollMember } from '../../../change/restart/view.ts'
+import { entersContainer } from '../../../ensemble/command-routes.ts'
 import { factsScript, flagSourceOf } from '../../../ensemble/config-source.ts'
 import type { Route } from '../../../ensemble/supervisor/command.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
-import { entersContainer } from '../../../ensemble/verify-executors.ts'
 import { serverFiles } from '../../../sandbox/files.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { hostOf } from '../host-access.ts'

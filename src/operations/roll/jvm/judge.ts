@@ -1,8 +1,8 @@
 /* Decides whether a member can start with its new JVM flags, before any member is restarted. */
 
 import { flagName } from '../../../config/launcher/flag-name.ts'
+import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { askHost } from '../../../ensemble/supervisor/host.ts'
-import type { Judgement } from '../../../ensemble/verify-executors.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { call } from '../../../support/shell-words.ts'
