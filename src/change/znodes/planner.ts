@@ -13,7 +13,8 @@ import { Observations } from './observations.ts'
 import { readStats } from './read.ts'
 import { NO_SEQUENCE, sequenceOf } from './sequence.ts'
 import { record } from './tally.ts'
-import { VersionPlan, type VersionRequirement, versionRequirement } from './versions.ts'
+import { type VersionRequirement, versionRequirement } from './version-requirement.ts'
+import { VersionPlan } from './versions.ts'
 
 export interface PlannerOptions extends BranchOptions {
   /** Supplies the content with which a missing parent is created. If undefined, a missing parent is a conflict. */

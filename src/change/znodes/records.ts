@@ -8,7 +8,7 @@ import { stateDirectory } from '../../support/state-directory.ts'
 import { type Journal, progressOf, SUFFIX } from '../ensemble/journal.ts'
 import { readJournal } from '../ensemble/read-journal.ts'
 import type { EnsembleIdentity } from './identity.ts'
-import { type LoggedBatch, readUndoFile } from './undo-file.ts'
+import { type LoggedBatch, readUndoFile } from './read-undo-file.ts'
 
 export interface ZnodeChangeData {
   /** A hash of the request. Repeating the request resumes the change if it is unfinished. */

@@ -5,14 +5,14 @@
 
 import { hex64 } from '../../support/bigint.ts'
 import { type Access, locksOut } from './access.ts'
-import { isMasked, isStoredAs, sameAcl, withoutMasked } from './acl.ts'
+import { isMasked, sameAcl, withoutMasked } from './acl.ts'
 import { revertEdit } from './acl-edit.ts'
 import type { EarlierRuns } from './earlier.ts'
 import { decodeAcl, decodeData } from './json.ts'
+import { hasOurAcl, hasOurValue } from './last-writer.ts'
 import { type Acl, type FoundZnode, isEphemeral, isFound, type LiveZnode, sameData } from './model.ts'
 import type { Planner } from './planner.ts'
 import { record } from './tally.ts'
-import { dataHash } from './undo-file.ts'
 import type { LoggedWrite, PathHistory } from './undo-index.ts'
 
 type Write<Op extends LoggedWrite['op']> = Extract<LoggedWrite, { op: Op }>
@@ -35,19 +35,25 @@ export async function revert(
 
   const wasCreated = writes.some(({ op }) => op === 'create')
   if (live.state === 'missing') {
-    if (!wasCreated) record(planner.observed.conflicts, { path, reason: 'deleted by another client' })
+    if (!wasCreated) recordConflict(planner, path, 'deleted by another client')
     return
   }
-  // An unreadable value matters only if the change wrote more than the ACL. A denial is no conflict if an earlier run
-  // set the ACL that causes it.
-  if (!isFound(live) || (live.unreadable && writes.some(({ op }) => op !== 'setacl'))) {
-    return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : keepAsConflict(planner, live, 'permission denied')
+  if (!isFound(live) || (live.unreadable && wroteMoreThanAcl(writes))) {
+    // A denial is no conflict if an earlier run set the ACL that causes it.
+    if (earlier.hasRestrictiveAcl(path)) return planner.keep(live)
+    return keepAsConflict(planner, live, 'permission denied')
   }
   return wasCreated ? revertCreate(planner, history, live) : revertUpdate(planner, history, live)
 }
 
+const wroteMoreThanAcl = (writes: readonly LoggedWrite[]): boolean => writes.some(({ op }) => op !== 'setacl')
+
+function recordConflict(planner: Planner, path: string, reason: string): void {
+  record(planner.observed.conflicts, { path, reason })
+}
+
 function keepAsConflict(planner: Planner, live: LiveZnode, reason: string): Promise<void> {
-  record(planner.observed.conflicts, { path: live.path, reason })
+  recordConflict(planner, live.path, reason)
   return planner.keep(live)
 }
 
@@ -75,7 +81,7 @@ function revertDelete(
 
   const hasOldContent = sameData(live.data, content.data) && sameAcl(withoutMasked(content.acl), live.acl)
   if (!hasOldContent || isEphemeral(live)) {
-    record(planner.observed.conflicts, { path, reason: 'created again by another client' })
+    recordConflict(planner, path, 'created again by another client')
   }
   return planner.keep(live, content)
 }
@@ -109,52 +115,43 @@ function revertUpdate(planner: Planner, history: PathHistory, live: FoundZnode):
     else reasons.push(ACL_CHANGED)
   }
 
-  if (reasons.length > 0) record(planner.observed.conflicts, { path, reason: reasons.join('; ') })
+  if (reasons.length > 0) recordConflict(planner, path, reasons.join('; '))
   return planner.update(live, wanted)
 }
 
 /** Reverts only the identities that an edit of ACL entries has changed. A znode that is gone needs no undo. */
 export async function revertEntries(planner: Planner, history: PathHistory, live: LiveZnode, access: Access) {
-  const recordConflict = (reason: string): void => record(planner.observed.conflicts, { path: live.path, reason })
   if (live.state === 'missing') return
   if (!isFound(live) || (isMasked(live.acl) && !(await access.allows('admin', live.path, live.acl)))) {
-    return recordConflict('permission denied')
+    return recordConflict(planner, live.path, 'permission denied')
   }
 
-  // If the ACL has not changed since, the old one is restored whole. Otherwise only the edited entries are
-  // reverted, and only on the same znode (czxid), not on one that was recreated at its path.
-  const isUntouched = hasOurAcl(history, live)
   const writes = writesOfType(history.writes, 'setacl')
-  const write = writes.findLast(({ before }) => isUntouched || before.czxid === hex64(live.stat.czxid))
+  if (hasOurAcl(history, live)) return restoreOldAcl(planner, writes, live)
+  return revertEditedEntries(planner, writes, live, access)
+}
+
+/** For an ACL that no other client has changed since. */
+function restoreOldAcl(planner: Planner, writes: readonly Write<'setacl'>[], live: FoundZnode): Promise<void> | void {
+  const write = writes.at(-1)
   if (write === undefined) return
-  const before = decodeAcl(write.before.acl)!
-  const acl = isUntouched ? before : revertEdit(live.acl, before, decodeAcl(write.after.acl)!)
-  if (acl === undefined || acl.length === 0) return recordConflict(ACL_CHANGED)
-  if (!isUntouched && locksOut(access, live.acl, acl)) return recordConflict(ACL_CHANGED)
+  const acl = decodeAcl(write.before.acl)
+  if (acl === undefined || acl.length === 0) return recordConflict(planner, live.path, ACL_CHANGED)
   return planner.update(live, { acl })
 }
 
-/** Whether the value is the one that the change wrote, and was last written by the change or by a later undo. */
-function hasOurValue({ writes, later }: PathHistory, { stat, data }: FoundZnode): boolean {
-  const hash = dataHash(data ?? null)
-  const sameContent = (write: LoggedWrite) =>
-    (write.op === 'create' || write.op === 'set') && write.after.sha256 === hash
-  const isLatestWrite = (write: LoggedWrite): boolean => {
-    if (write.zxid !== null) return write.zxid === hex64(stat.mzxid)
-    // The zxid was not recorded, so the versions have to show that no other write followed.
-    if (write.op !== 'set') return stat.version === 0
-    return write.before.czxid === hex64(stat.czxid) && stat.version === write.before.version + (write.after.times ?? 1)
-  }
-  return writes.some(sameContent) && [...writes, ...later].filter(sameContent).some(isLatestWrite)
-}
-
-/** Like `hasOurValue`. A znode records no zxid for an ACL change, so its ACL version identifies the write. */
-function hasOurAcl({ writes, later }: PathHistory, { stat, acl }: FoundZnode): boolean {
-  const sameContent = (write: LoggedWrite) =>
-    (write.op === 'create' || write.op === 'setacl') && isStoredAs(decodeAcl(write.after.acl)!, acl)
-  const isLatestWrite = (write: LoggedWrite): boolean => {
-    if (write.op !== 'setacl') return stat.aversion === 0 && (write.zxid === null || write.zxid === hex64(stat.czxid))
-    return write.before.czxid === hex64(stat.czxid) && stat.aversion === write.before.aversion + 1
-  }
-  return writes.some(sameContent) && [...writes, ...later].filter(sameContent).some(isLatestWrite)
+/** For an ACL that another client has changed since. The entries of that client are kept. */
+function revertEditedEntries(
+  planner: Planner,
+  writes: readonly Write<'setacl'>[],
+  live: FoundZnode,
+  access: Access,
+): Promise<void> | void {
+  // A znode that was recreated at the same path has another czxid, and was not edited.
+  const write = writes.findLast(({ before }) => before.czxid === hex64(live.stat.czxid))
+  if (write === undefined) return
+  const acl = revertEdit(live.acl, decodeAcl(write.before.acl)!, decodeAcl(write.after.acl)!)
+  const isUsable = acl !== undefined && acl.length > 0 && !locksOut(access, live.acl, acl)
+  if (!isUsable) return recordConflict(planner, live.path, ACL_CHANGED)
+  return planner.update(live, { acl })
 }

@@ -12,13 +12,12 @@
 
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { putOwnFile } from '../../io/replace-file.ts'
-import { isCode, systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { isRecord } from '../../support/is-record.ts'
+import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
-import { type DataField, decodeAcl, decodeData, parseLine } from './json.ts'
+import type { DataField } from './json.ts'
 import { isCompleteLine, readLineBatches } from './lines.ts'
 
-const VERSION = 1
+export const UNDO_FORMAT = 1
 
 /** ACLs are encoded as in json.ts. */
 export type UndoEntry = { readonly path: string } & (
@@ -72,34 +71,56 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
     () => true,
     () => false,
   )
-  if (!exists) await putOwnFile(file, Buffer.from(`{"zkopsZnodeUndo":${VERSION}}\n`), 0o600)
-  let bytes = await completeLineBytes(file)
-  let handle: FileHandle
-  const append = async (content: string | Buffer): Promise<void> => {
-    const buffer = typeof content === 'string' ? Buffer.from(content) : content
-    for (let done = 0; done < buffer.length; ) {
-      done += (await handle.write(buffer, done, buffer.length - done, bytes + done)).bytesWritten
-    }
-    bytes += buffer.length
-  }
-  await guardWrite(file, async () => {
-    handle = await open(file, 'r+')
-    await handle.truncate(bytes)
-    // This ends the batch that an interrupted run may have left without an outcome.
-    if (exists) await append('{"outcome":"unknown"}\n')
+  if (!exists) await putOwnFile(file, Buffer.from(`{"zkopsZnodeUndo":${UNDO_FORMAT}}\n`), 0o600)
+  const completeBytes = await completeLineBytes(file)
+
+  return guardWrite(file, async () => {
+    const handle = await open(file, 'r+')
+    await handle.truncate(completeBytes)
+    const writer = new UndoFileWriter(file, handle, completeBytes)
+    if (exists) await writer.endInterruptedBatch()
+    return writer
   })
-  return {
-    get bytes() {
-      return bytes
-    },
-    begin: (lines) =>
-      guardWrite(file, async () => {
-        await append(lines)
-        await handle.sync()
-      }),
-    end: (zxid, skipped) =>
-      guardWrite(file, () => append(`${JSON.stringify({ outcome: 'applied', zxid, skipped })}\n`)),
-    close: () => handle.close().catch(() => {}),
+}
+
+class UndoFileWriter implements UndoWriter {
+  bytes: number
+  private readonly file: string
+  private readonly handle: FileHandle
+
+  constructor(file: string, handle: FileHandle, bytes: number) {
+    this.file = file
+    this.handle = handle
+    this.bytes = bytes
+  }
+
+  begin(lines: Buffer): Promise<void> {
+    return guardWrite(this.file, async () => {
+      await this.append(lines)
+      await this.handle.sync()
+    })
+  }
+
+  end(zxid: string | null, skipped: readonly number[]): Promise<void> {
+    const outcome = JSON.stringify({ outcome: 'applied', zxid, skipped })
+    return guardWrite(this.file, () => this.append(Buffer.from(`${outcome}\n`)))
+  }
+
+  /** Ends the batch that an interrupted run may have left without an outcome. */
+  endInterruptedBatch(): Promise<void> {
+    return this.append(Buffer.from('{"outcome":"unknown"}\n'))
+  }
+
+  /** Bound to the writer, so that it can be passed as a callback. */
+  readonly close = (): Promise<void> => this.handle.close().catch(() => {})
+
+  private async append(buffer: Buffer): Promise<void> {
+    let done = 0
+    while (done < buffer.length) {
+      const { bytesWritten } = await this.handle.write(buffer, done, buffer.length - done, this.bytes + done)
+      done += bytesWritten
+    }
+    this.bytes += buffer.length
   }
 }
 
@@ -112,9 +133,9 @@ async function completeLineBytes(file: string): Promise<number> {
 }
 
 /** Reports a system error of `write` as `stopped.journal`. */
-async function guardWrite(file: string, write: () => Promise<unknown>): Promise<void> {
+async function guardWrite<Result>(file: string, write: () => Promise<Result>): Promise<Result> {
   try {
-    await write()
+    return await write()
   } catch (error) {
     const code = systemErrorCode(error)
     if (code === undefined || error instanceof ZkopsError) throw error
@@ -126,98 +147,3 @@ async function guardWrite(file: string, write: () => Promise<unknown>): Promise<
     })
   }
 }
-
-export interface LoggedBatch {
-  /** The entries that were or may have been applied, with their position in the file. */
-  readonly entries: readonly { readonly entry: UndoEntry; readonly offset: number; readonly length: number }[]
-  readonly zxid: string | null
-}
-
-/**
- * `minBytes` is the size that the journal records. If it is 0, the change may have ended before its first batch, and
- * the file may be missing. Throws `input.undo-file` for a damaged file.
- */
-export async function* readUndoFile(file: string, minBytes: number, signal?: AbortSignal): AsyncGenerator<LoggedBatch> {
-  const parser = new UndoParser(file)
-  try {
-    for await (const lines of readLineBatches(file, signal)) {
-      for (const line of lines.filter(isCompleteLine)) {
-        const batch = parser.addLine(line)
-        if (batch !== undefined) yield batch
-      }
-    }
-  } catch (error) {
-    if (!isCode(error, 'input.missing') || minBytes > 0) throw error
-  }
-  yield parser.finish(minBytes)
-}
-
-class UndoParser {
-  private readonly file: string
-  private entries: LoggedBatch['entries'][number][] = []
-  private bytes = 0
-  private lineNumber = 0
-
-  constructor(file: string) {
-    this.file = file
-  }
-
-  /** Returns the batch that the line ends, if any. */
-  addLine(line: Buffer): LoggedBatch | undefined {
-    const offset = this.bytes
-    this.bytes += line.length
-    this.lineNumber++
-
-    const fields = parseLine(line)
-    if (this.lineNumber === 1) {
-      this.checkVersion(fields?.zkopsZnodeUndo)
-      return undefined
-    }
-    if (typeof fields?.outcome === 'string') return this.endBatch(fields)
-    if (!isEntry(fields)) throw this.damaged(`is damaged in line ${this.lineNumber}`)
-    this.entries.push({ entry: fields, offset, length: line.length })
-    return undefined
-  }
-
-  /** Returns the entries that have no outcome. `minBytes` is the size that the journal records. */
-  finish(minBytes: number): LoggedBatch {
-    if (this.bytes < minBytes) {
-      throw this.damaged(`is truncated: it has ${this.bytes} bytes, and its journal records ${minBytes}`)
-    }
-    return { entries: this.entries, zxid: null }
-  }
-
-  private checkVersion(version: unknown): void {
-    if (typeof version !== 'number') throw this.damaged('has no valid header')
-    if (version !== VERSION) {
-      throw this.damaged(`has format ${version}, and this version of zkops reads format ${VERSION}`)
-    }
-  }
-
-  private endBatch(fields: Readonly<Record<string, unknown>>): LoggedBatch {
-    const skipped = new Set(Array.isArray(fields.skipped) ? fields.skipped : [])
-    const zxid = typeof fields.zxid === 'string' ? fields.zxid : null
-    const entries = this.entries.filter((_, index) => !skipped.has(index))
-    this.entries = []
-    return { entries, zxid }
-  }
-
-  private damaged(why: string): ZkopsError {
-    return new ZkopsError('input.undo-file', `the undo file ${this.file} ${why}`, { file: this.file })
-  }
-}
-
-function isEntry(fields: unknown): fields is UndoEntry {
-  if (!isRecord(fields) || typeof fields.path !== 'string' || !fields.path.startsWith('/')) return false
-  const { op, before, after } = fields
-  const hasData = isRecord(before) && decodeData(before.data) !== undefined
-  const hasAcl = (side: unknown) => isRecord(side) && decodeAcl(side.acl) !== undefined
-  if (op === 'create') return hasAcl(after)
-  if (op === 'set') return hasData && isRecord(after)
-  if (op === 'setacl') return hasAcl(before) && hasAcl(after)
-  if (op !== 'delete' || !hasData || !hasAcl(before)) return false
-  // Files of earlier releases lack both fields.
-  return Number.isInteger(before.version ?? 0) && isUint32(before.counter ?? 0)
-}
-
-const isUint32 = (value: unknown): boolean => typeof value === 'number' && value === value >>> 0

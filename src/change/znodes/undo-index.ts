@@ -6,8 +6,9 @@ import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import { comparePaths, rebase } from './model.ts'
 import { MANY_PATHS } from './read.ts'
+import type { LoggedBatch } from './read-undo-file.ts'
 import { loggedBatches, undoFileOf, type ZnodeJournal } from './records.ts'
-import type { LoggedBatch, UndoEntry } from './undo-file.ts'
+import type { UndoEntry } from './undo-file.ts'
 
 export type LoggedWrite = UndoEntry & {
   /** The transaction that applied it, if that is known. */

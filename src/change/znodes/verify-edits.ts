@@ -1,13 +1,18 @@
+/*
+ * Verifies a change of znodes. Each edit gets a verdict from what is read back, and the verdicts are counted into
+ * checks for each kind of edit.
+ */
+
 import type { Check } from '../../support/change.ts'
 import { pipelined } from '../../support/pipelined.ts'
 import { plural } from '../../support/plural.ts'
 import { isStoredAs } from './acl.ts'
 import type { ZnodeWork } from './apply.ts'
 import { conflictReason } from './conditions.ts'
-import type { Connection } from './connection.ts'
 import { dataBytes, dataFromBase64, type Edit, PHASES } from './edits.ts'
-import { type LiveZnode, pathsOf, sameData } from './model.ts'
-import { REPLY_BYTES, readStats, readValues, WINDOW } from './read.ts'
+import { type LiveZnode, sameData } from './model.ts'
+import { REPLY_BYTES, WINDOW } from './read.ts'
+import { type ReadBack, readBack } from './read-back.ts'
 import { record, type Tally, tally, tallyCheck, tallyText } from './tally.ts'
 
 /** The server answers one batch while the previous one is compared. */
@@ -45,16 +50,9 @@ export async function verifyEdits(work: ZnodeWork, skipped: ReadonlySet<string>)
   return checks
 }
 
-/** The znodes of a batch, in its order. A list is empty if the batch's operation does not need it. */
-type ReadBack = Record<'values' | 'acls', readonly LiveZnode[]>
-
+type Verdict = 'ok' | 'differs' | 'denied' | 'expired'
+/** The paths with each verdict. */
 type Verdicts = Record<Verdict, Tally<string>>
-
-async function readBack(connection: Connection, batch: readonly Edit[]): Promise<ReadBack> {
-  const { op } = batch[0]!
-  const values = op === 'setacl' ? [] : await readValues(connection, pathsOf(batch))
-  return { values, acls: op === 'setacl' || op === 'create' ? await readAcls(connection, batch, values) : [] }
-}
 
 function recordVerdicts(
   verdicts: Verdicts,
@@ -70,66 +68,20 @@ function recordVerdicts(
 }
 
 function checksOf(check: string, state: string, { ok, differs, denied, expired }: Verdicts): Check[] {
-  const result = tallyCheck(check)
+  const checkIfAny = tallyCheck(check)
   const example = ({ first }: Tally<string>): string => `(first: ${first[0]})`
   const mismatch = `${plural(differs.count, 'znode')} not as planned ${example(differs)}`
   return [
-    ...result(ok, true, `${plural(ok.count, 'znode')} ${state}`),
-    ...result(denied, null, `no permission to read back ${plural(denied.count, 'znode')} ${example(denied)}`),
-    ...result(expired, null, `${tallyText(expired, 'empty container or TTL znode')} expired after the write`),
-    ...result(differs, false, `${mismatch}; another client may have written since`),
+    ...checkIfAny(ok, true, `${plural(ok.count, 'znode')} ${state}`),
+    ...checkIfAny(denied, null, `no permission to read back ${plural(denied.count, 'znode')} ${example(denied)}`),
+    ...checkIfAny(expired, null, `${tallyText(expired, 'empty container or TTL znode')} expired after the write`),
+    ...checkIfAny(differs, false, `${mismatch}; another client may have written since`),
   ]
 }
 
-/**
- * Each ACL needs a separate request. Znodes that one transaction created with the same ACL, and whose ACL version is
- * still 0, all have the same stored ACL, so only one of them is read.
- */
-async function readAcls(
-  connection: Connection,
-  batch: readonly Edit[],
-  values: readonly LiveZnode[],
-): Promise<LiveZnode[]> {
-  const groups = aclGroupsOf(batch, values)
-  // The last znode of each group is its sample.
-  const sampleIndexByGroup = new Map(groups.map((group, index) => [group, index]))
-  const sampleIndexes = [...sampleIndexByGroup.values()]
-  const samples = await readStats(
-    connection,
-    sampleIndexes.map((index) => batch[index]!.path),
-  )
-
-  const sampleByGroup = new Map<string, LiveZnode>()
-  for (const [position, sample] of samples.entries()) {
-    const index = sampleIndexes[position]!
-    const group = groups[index]!
-    const standsForOthers = group !== sample.path
-    const hasChangedBetweenReads = sample.stat?.aversion !== 0 || sample.stat.czxid !== values[index]?.stat?.czxid
-    if (standsForOthers && hasChangedBetweenReads) return readStats(connection, pathsOf(batch))
-    sampleByGroup.set(group, sample)
-  }
-  return groups.map((group) => sampleByGroup.get(group)!)
-}
-
-/** Returns a key for each edit. Znodes that must have the same ACL share one, and any other znode has its path. */
-function aclGroupsOf(batch: readonly Edit[], values: readonly LiveZnode[]): string[] {
-  // Reusing the previous key saves serializing the same ACL for each znode.
-  let previous: { readonly czxid: bigint; readonly acl: unknown; readonly group: string } | undefined
-  return batch.map((edit, index) => {
-    const stat = values[index]?.stat
-    if (edit.op !== 'create' || stat?.aversion !== 0) return edit.path
-    const { czxid } = stat
-    if (previous?.czxid !== czxid || previous.acl !== edit.acl) {
-      previous = { czxid, acl: edit.acl, group: `${czxid} ${JSON.stringify(edit.acl)}` }
-    }
-    return previous.group
-  })
-}
-
-type Verdict = 'ok' | 'differs' | 'denied' | 'expired'
-
-function verdictOf(edit: Edit, value: LiveZnode | undefined, stat: LiveZnode | undefined): Verdict {
-  const states = [value?.state, stat?.state]
+/** `valueRead` and `aclRead` are undefined if the operation does not need that read. */
+function verdictOf(edit: Edit, valueRead: LiveZnode | undefined, aclRead: LiveZnode | undefined): Verdict {
+  const states = [valueRead?.state, aclRead?.state]
   if (edit.op === 'delete') return states.includes('missing') ? 'ok' : 'differs'
   if (states.includes('missing')) {
     // The server itself removes empty container and TTL znodes.
@@ -137,16 +89,16 @@ function verdictOf(edit: Edit, value: LiveZnode | undefined, stat: LiveZnode | u
     return canExpire ? 'expired' : 'differs'
   }
   if (states.includes('denied')) return 'denied'
-  return matchesEdit(edit, value, stat) ? 'ok' : 'differs'
+  return matchesEdit(edit, valueRead, aclRead) ? 'ok' : 'differs'
 }
 
 function matchesEdit(
   edit: Exclude<Edit, { op: 'delete' }>,
-  value: LiveZnode | undefined,
-  stat: LiveZnode | undefined,
+  valueRead: LiveZnode | undefined,
+  aclRead: LiveZnode | undefined,
 ): boolean {
-  const hasData = edit.op === 'setacl' || sameData(value!.data, dataFromBase64(edit.data))
-  const hasAcl = edit.op === 'set' || isStoredAs(edit.acl, stat!.acl!)
+  const hasData = edit.op === 'setacl' || sameData(valueRead!.data, dataFromBase64(edit.data))
+  const hasAcl = edit.op === 'set' || isStoredAs(edit.acl, aclRead!.acl!)
   if (edit.op !== 'create' || !edit.provisional) return hasData && hasAcl
   // A later edit replaces the ACL or the null value of a provisional znode, and is verified itself.
   return hasData || edit.data === null

@@ -2,13 +2,11 @@
  * Data versions that applications use as state. No request sets a version, but each write adds 1 to it, so a version
  * is raised by writing the value repeatedly. It can never be lowered.
  */
-import type { Check } from '../../support/change.ts'
-import { plural } from '../../support/plural.ts'
-import type { Connection } from './connection.ts'
+
 import { dataToBase64, type Edit, type ExpectedState } from './edits.ts'
-import { type Content, pathsOf, sameData } from './model.ts'
-import { batchesOf, readStats } from './read.ts'
-import { record, type Tally, tally, tallyCheck, tallyText } from './tally.ts'
+import { type Content, sameData } from './model.ts'
+import { record, type Tally, tally } from './tally.ts'
+import type { VersionRequirement } from './version-requirement.ts'
 
 /** The maximum number of repeated writes that one change sends. */
 export const MAX_VERSION_WRITES = 1_000_000
@@ -17,29 +15,8 @@ export const MAX_VERSION_WRITES = 1_000_000
 const MULTI_WRITES = 500
 const MULTI_BYTES = 64 * 1024
 
-export interface VersionRequirement {
-  /** Whether the version must match exactly. Otherwise a higher one is acceptable. */
-  readonly isExact: boolean
-  /** The effect of a wrong version on the application. */
-  readonly effect: string
-}
-
-/** Each replica stores the version in its `metadata_version`, and makes an ALTER conditional on it. */
-const CLICKHOUSE: VersionRequirement = { isExact: true, effect: 'ClickHouse then rejects every ALTER of the table' }
-/** Kafka generates a broker id by writing the znode and adding its version to reserved.broker.max.id. */
-const KAFKA: VersionRequirement = { isExact: false, effect: 'Kafka then generates broker ids that are in use' }
-
-const TABLE_METADATA = Buffer.from('metadata format version: ')
 const VERSION_NUMBER = /^\d{1,9}$/
-const REPLICA_METADATA = /\/replicas\/[^/]+\/metadata$/
 const REPLICA_VERSION = /\/replicas\/[^/]+\/metadata_version$/
-
-/** Undefined unless a known application depends on the data version of this znode. */
-export function versionRequirement(path: string, data: Uint8Array | null | undefined): VersionRequirement | undefined {
-  if (path.endsWith('/brokers/seqid')) return KAFKA
-  if (!path.endsWith('/metadata') || REPLICA_METADATA.test(path)) return undefined
-  return sameData(data?.subarray(0, TABLE_METADATA.length), TABLE_METADATA) ? CLICKHOUSE : undefined
-}
 
 export interface VersionGap {
   readonly path: string
@@ -60,7 +37,7 @@ interface VersionedZnode {
   /** The data version in the source, or undefined if the source does not record it. */
   readonly saved: number | undefined
   /** The highest version that a restored replica has stored. */
-  replicas?: number
+  replicaVersion?: number
 }
 
 export class VersionPlan {
@@ -87,20 +64,25 @@ export class VersionPlan {
     if (this.pending.size === 0 || !data || !REPLICA_VERSION.test(path)) return
     const table = this.pending.get(path.replace(REPLICA_VERSION, '/metadata'))
     const text = Buffer.from(data).toString()
-    if (table !== undefined && VERSION_NUMBER.test(text)) table.replicas = Math.max(table.replicas ?? 0, Number(text))
+    if (table !== undefined && VERSION_NUMBER.test(text)) {
+      table.replicaVersion = Math.max(table.replicaVersion ?? 0, Number(text))
+    }
   }
 
   /** The writes for the znodes that were added since the last call. */
   *takeEdits(): Generator<Edit> {
-    for (const [path, znode] of this.pending) yield* writesUpTo(this.planVersion(path, znode), path, znode)
+    for (const [path, znode] of this.pending) {
+      const finalVersion = this.planVersion(path, znode)
+      yield* writesUpTo(finalVersion, path, znode)
+    }
     this.pending.clear()
   }
 
   /** Returns the version that the znode will have, and records whether that is the wanted one. */
-  private planVersion(path: string, { use, seen, current, data, saved, replicas }: VersionedZnode): number {
+  private planVersion(path: string, { use, seen, current, data, saved, replicaVersion }: VersionedZnode): number {
     // This is the version without repeated writes: a changed value is written once in any case.
     const version = seen.version + (sameData(current, data) ? 0 : 1)
-    const wanted = saved ?? replicas
+    const wanted = saved ?? replicaVersion
     if (wanted === undefined) {
       record(this.unknown, path)
       return version
@@ -132,32 +114,4 @@ function* writesUpTo(finalVersion: number, path: string, { seen, current, data }
     const value = dataToBase64(isInterim ? current : data)
     yield { op: 'set', path, data: value, seen: { ...seen, version: startVersion }, times, isInterim }
   }
-}
-
-/** Reads the raised versions back, except for the `skipped` paths, which are already reported as conflicts. */
-export async function verifyVersions(
-  connection: Connection,
-  { restored }: VersionPlan,
-  skipped: ReadonlySet<string>,
-): Promise<Check[]> {
-  const matching = tally<string>()
-  const denied = tally<string>()
-  const mismatched = tally<string>()
-  const toVerify = restored.filter(({ path }) => !skipped.has(path))
-  for await (const group of batchesOf(toVerify)) {
-    const znodes = await readStats(connection, pathsOf(group))
-    for (const [index, { path, state, stat }] of znodes.entries()) {
-      const { wanted, use } = group[index]!
-      const isCorrect = stat !== undefined && (use.isExact ? stat.version === wanted : stat.version >= wanted)
-      if (isCorrect) record(matching, path)
-      else if (state === 'denied') record(denied, path)
-      else record(mismatched, path)
-    }
-  }
-  const checkIfAny = tallyCheck('data versions')
-  return [
-    ...checkIfAny(matching, true, `${plural(matching.count, 'znode')} read back with the saved data version`),
-    ...checkIfAny(denied, null, `no permission to read back ${tallyText(denied)}`),
-    ...checkIfAny(mismatched, false, `${tallyText(mismatched)} does not have the saved data version`),
-  ]
 }

@@ -15,17 +15,11 @@ interface ListedZnode {
   readonly names: readonly string[]
 }
 
-/** The walk's state at one depth: the known child names, and the znodes that are being read or have been read. */
-interface Level {
-  /** The child lists that have unread names. In each, `next` is the index of the first such name. */
-  readonly lists: { readonly prefix: string; readonly names: readonly string[]; next: number }[]
-  /** The paths deferred because the last window reached its limit of children. They precede the paths in `lists`. */
-  readonly deferred: string[]
-  /** The window that is being read ahead, or undefined if no path was waiting. */
-  reading: Promise<readonly ListedZnode[]> | undefined
-  /** The window that is being visited. */
-  ready: readonly ListedZnode[]
-  /** The index in `ready` of the next znode to visit. */
+interface ChildList {
+  /** The path of the parent, with a final slash. */
+  readonly prefix: string
+  readonly names: readonly string[]
+  /** The index of the first name that is not in a window yet. */
   next: number
 }
 
@@ -37,64 +31,100 @@ export interface WalkOptions {
 
 const NO_NAMES: readonly string[] = []
 
-const newLevel = (): Level => ({ lists: [], deferred: [], reading: undefined, ready: [], next: 0 })
+/** A queue of the znodes at one depth, in tree order. While one window is visited, the next one is read. */
+class Level {
+  private readonly connection: Connection
+  private readonly options: WalkOptions
+  private readonly windowSize: number
+  /** The paths that begin the next window: the root, or those that did not fit into the last one. */
+  private readonly firstPaths: string[]
+  private readonly childLists: ChildList[] = []
+  private window: readonly ListedZnode[] = []
+  private visitedCount = 0
+  private nextWindow: Promise<readonly ListedZnode[]> | undefined
 
-/** Returns a function that begins to read the next window of a level, or returns undefined if no path is waiting. */
-function createWindowReader(connection: Connection, { skip, rate }: WalkOptions): (level: Level) => Level['reading'] {
-  const windowSize = Math.min(WINDOW, rate?.batchSize ?? WINDOW)
+  constructor(connection: Connection, options: WalkOptions, firstPaths: string[] = []) {
+    this.connection = connection
+    this.options = options
+    this.windowSize = Math.min(WINDOW, options.rate?.batchSize ?? WINDOW)
+    this.firstPaths = firstPaths
+  }
 
-  const listChildren = async (session: Session, znode: LiveZnode): Promise<ListedZnode> => {
-    try {
-      const { names, stat } = await session.children(connection.real(znode.path))
-      if (names.length >= MANY_PATHS) limitHeapGrowth()
-      const namesToVisit = znode.path === '/' ? names.filter((name) => `/${name}` !== skip) : names
-      const statAtListing = { ...znode.stat!, cversion: stat.cversion, numChildren: names.length }
-      return { znode: { ...znode, stat: statAtListing }, names: namesToVisit.toSorted() }
-    } catch (error) {
-      const failedZnode = znodeFromError(connection, znode.path, error)
-      // If only the listing is denied, the znode keeps the ACL and stat that were already read.
-      return { znode: failedZnode.unreadable ? { ...znode, unreadable: true } : failedZnode, names: NO_NAMES }
+  get needsWindow(): boolean {
+    return this.visitedCount === this.window.length
+  }
+
+  takeZnode(): ListedZnode {
+    return this.window[this.visitedCount++]!
+  }
+
+  /** Moves to the next window and returns it. The level must have an unvisited znode. */
+  async advanceWindow(): Promise<readonly ListedZnode[]> {
+    this.window = await (this.nextWindow ?? this.startReading()!)
+    this.visitedCount = 0
+    this.nextWindow = this.startReading()
+    return this.window
+  }
+
+  queueChildrenOf(parents: readonly ListedZnode[]): void {
+    for (const { znode, names } of parents) {
+      if (names.length === 0) continue
+      const prefix = znode.path === '/' ? '/' : `${znode.path}/`
+      this.childLists.push({ prefix, names, next: 0 })
     }
   }
 
-  /**
-   * Reads the stats and then the child lists. Paths beyond the limit of child names are deferred to the next window.
-   */
-  const readWindow = async (paths: readonly string[], { deferred }: Level): Promise<readonly ListedZnode[]> => {
-    await rate?.take(paths.length)
-    const znodes: LiveZnode[] = []
-    let childCount = 0
-    for (const znode of await readStats(connection, paths)) {
-      if (childCount < WINDOW_NAMES) znodes.push(znode)
-      else deferred.push(znode.path)
-      childCount += znode.stat?.numChildren ?? 0
-    }
-    return connection.read((session) =>
-      Promise.all(
-        znodes.map((znode) => (znode.stat?.numChildren ? listChildren(session, znode) : { znode, names: NO_NAMES })),
-      ),
-    )
-  }
-
-  return (level) => {
-    const { lists } = level
-    const paths = level.deferred.splice(0)
-    while (paths.length < windowSize && lists.length > 0) {
-      const childList = lists[0]!
-      paths.push(childList.prefix + childList.names[childList.next++])
-      if (childList.next === childList.names.length) lists.shift()
-    }
+  /** Returns undefined if no path is waiting. */
+  private startReading(): Promise<readonly ListedZnode[]> | undefined {
+    const paths = this.takeWaitingPaths()
     if (paths.length === 0) return undefined
-    const reading = readWindow(paths, level)
+    const reading = this.readWindow(paths)
     // A failure is thrown when the consumer reaches it, or dropped if the consumer has stopped.
     reading.catch(() => {})
     return reading
   }
-}
 
-function queueChildren(parents: readonly ListedZnode[], childLevel: Level): void {
-  for (const { znode, names } of parents) {
-    if (names.length > 0) childLevel.lists.push({ prefix: znode.path === '/' ? '/' : `${znode.path}/`, names, next: 0 })
+  private takeWaitingPaths(): string[] {
+    const paths = this.firstPaths.splice(0)
+    while (paths.length < this.windowSize && this.childLists.length > 0) {
+      const childList = this.childLists[0]!
+      paths.push(childList.prefix + childList.names[childList.next++])
+      if (childList.next === childList.names.length) this.childLists.shift()
+    }
+    return paths
+  }
+
+  /** Reads the stats and then the child lists. Paths beyond the limit of child names are left for the next window. */
+  private async readWindow(paths: readonly string[]): Promise<readonly ListedZnode[]> {
+    await this.options.rate?.take(paths.length)
+    const znodes: LiveZnode[] = []
+    let childCount = 0
+    for (const znode of await readStats(this.connection, paths)) {
+      if (childCount < WINDOW_NAMES) znodes.push(znode)
+      else this.firstPaths.push(znode.path)
+      childCount += znode.stat?.numChildren ?? 0
+    }
+    return this.connection.read((session) =>
+      Promise.all(
+        znodes.map((znode) =>
+          znode.stat?.numChildren ? this.listChildren(session, znode) : { znode, names: NO_NAMES },
+        ),
+      ),
+    )
+  }
+
+  private async listChildren(session: Session, znode: LiveZnode): Promise<ListedZnode> {
+    try {
+      const { names, stat } = await session.children(this.connection.real(znode.path))
+      if (names.length >= MANY_PATHS) limitHeapGrowth()
+      const namesToVisit = znode.path === '/' ? names.filter((name) => `/${name}` !== this.options.skip) : names
+      const statAtListing = { ...znode.stat!, cversion: stat.cversion, numChildren: names.length }
+      return { znode: { ...znode, stat: statAtListing }, names: namesToVisit.toSorted() }
+    } catch (error) {
+      const failedZnode = znodeFromError(this.connection, znode.path, error)
+      // If only the listing is denied, the znode keeps the ACL and stat that were already read.
+      return { znode: failedZnode.unreadable ? { ...znode, unreadable: true } : failedZnode, names: NO_NAMES }
+    }
   }
 }
 
@@ -107,8 +137,7 @@ export async function* walk(
   root: string,
   options: WalkOptions = {},
 ): AsyncGenerator<LiveZnode> {
-  const readAhead = createWindowReader(connection, options)
-  const levels: Level[] = [{ ...newLevel(), deferred: [root] }]
+  const levels = [new Level(connection, options, [root])]
   // The number of unvisited siblings at each depth of the current branch.
   const siblingsLeft = [1]
   while (siblingsLeft.length > 0) {
@@ -120,15 +149,12 @@ export async function* walk(
     siblingsLeft[depth]!--
 
     const level = levels[depth]!
-    if (level.next === level.ready.length) {
-      // The window is used up. A sibling remains, so its path is either being read or waiting to be read.
-      level.ready = await (level.reading ?? readAhead(level)!)
-      level.next = 0
-      level.reading = readAhead(level)
-      levels[depth + 1] ??= newLevel()
-      queueChildren(level.ready, levels[depth + 1]!)
+    if (level.needsWindow) {
+      const parents = await level.advanceWindow()
+      levels[depth + 1] ??= new Level(connection, options)
+      levels[depth + 1]!.queueChildrenOf(parents)
     }
-    const { znode, names } = level.ready[level.next++]!
+    const { znode, names } = level.takeZnode()
     yield znode
     if (names.length > 0) siblingsLeft.push(names.length)
   }

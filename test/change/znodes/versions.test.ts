@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { dataFromBase64, expectedStateOfNew } from '../../../src/change/znodes/edits.ts'
-import { MAX_VERSION_WRITES, VersionPlan, versionRequirement } from '../../../src/change/znodes/versions.ts'
+import { versionRequirement } from '../../../src/change/znodes/version-requirement.ts'
+import { MAX_VERSION_WRITES, VersionPlan } from '../../../src/change/znodes/versions.ts'
 
 const [OLD, NEW] = ['a', 'b'].map((key) => Buffer.from(`metadata format version: 1\nprimary key: ${key}\n`))
 
