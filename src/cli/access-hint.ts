@@ -1,7 +1,8 @@
 /* Repeats a failed command with the access that it may lack: root, or ssh to the other members. */
 import type { ChosenTarget } from '../support/chosen-target.ts'
 import { quoted } from '../support/shell-words.ts'
-import { redactSecretArguments, secretArguments } from './secret-arguments.ts'
+import { redactSecretArguments } from './redact-error.ts'
+import { secretArguments } from './secret-arguments.ts'
 
 /** The errors and refusals that a missing permission on the host can cause. */
 const PERMISSION_CODES = [

@@ -2,9 +2,9 @@ import { printable, type Style } from '../render/common/style.ts'
 import { fileError, ZkopsError } from '../support/errors.ts'
 import type { Count } from '../support/json-types.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
-import { connectHint, exampleOf, memberHint, type Usage } from './first-guess.ts'
 import { type OclifError, parserError, stripOclifWrapper } from './parser-error.ts'
-import { type Invocation, redactParserError, redactSecretArguments, secretArguments } from './secret-arguments.ts'
+import { redactError } from './redact-error.ts'
+import { type ErrorContext, usageHint } from './usage-hint.ts'
 
 /**
  * @description Printed instead of the result when a command fails under --json.
@@ -26,13 +26,6 @@ export interface DescribedError {
   readonly text: (style: Style) => string
 }
 
-interface ErrorContext extends Partial<Invocation> {
-  readonly bin: string
-  readonly usage?: Usage
-  /** The command has found its server, so an example with another one would mislead. */
-  readonly hasTarget?: boolean
-}
-
 /** Converts any thrown value to an exit code, a JSON document, and a message with a hint. */
 export function describeError(thrown: unknown, context: ErrorContext): DescribedError {
   const error = asZkopsError(thrown, context)
@@ -52,54 +45,6 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
       return `${style.color.red('error:')} ${multiLine(message)}${location}\n${stack}${hintLine}`
     },
   }
-}
-
-type RedactedError = Pick<ZkopsError, 'message' | 'hint' | 'file'> & { readonly stack: string | undefined }
-
-/** Derives the hint from the redacted message, so that the hint cannot reveal a hidden argument. */
-function usageHint(error: ZkopsError, { message, hint }: RedactedError, context: ErrorContext): string | undefined {
-  const { code, missing, hasExample } = error
-  const { bin, command, argv = [], usage } = context
-  if (context.hasTarget) return hint
-  const connectSuggestion = connectHint(message, argv, usage)
-  if (connectSuggestion !== undefined) {
-    return redactSecretArguments(connectSuggestion, secretArguments({ argv, environment: {} }))
-  }
-
-  if (code === 'input.missing') return hint ?? argumentOrderHint(usage)
-
-  const lacksInput = argv.length === 0 || missing !== undefined
-  if (!lacksInput || command === undefined || usage === undefined) return hint
-  const lines = [hint, memberHint(missing, usage)].filter((line) => line !== undefined)
-  const example = hasExample ? undefined : exampleOf(`${bin} ${command.replaceAll(':', ' ')}`, usage)
-  if (example !== undefined) lines.push(`Example: ${example}`)
-  return lines.length === 0 ? undefined : lines.join('\n  ')
-}
-
-/** Some commands take the znode first, and others the files, so a missing file may be a misplaced znode path. */
-function argumentOrderHint(usage: Usage | undefined): string | undefined {
-  const argumentNames = Object.keys(usage?.args ?? {})
-  const order = argumentNames.join(' ').toUpperCase()
-  const takesZnodeAndFile = order === 'ZNODE FILES' || order === 'PLACE PATH'
-  if (!takesZnodeAndFile) return undefined
-  return `That path was read as a file. The order of the arguments is: ${order}`
-}
-
-/** The message, hint, file and stack of an error, with potentially secret arguments redacted. */
-function redactError(error: ZkopsError, invocation: Invocation): RedactedError {
-  const secrets = secretArguments(invocation)
-  const hide = (text: string | undefined): string | undefined => (text ? redactSecretArguments(text, secrets) : text)
-  const stack = hide((error.cause as Error | undefined)?.stack ?? error.stack)
-  const fileHasSecret = hide(error.file) !== error.file
-  const file = fileHasSecret ? undefined : error.file
-
-  // The flag or variable in which a secret was passed instead of the name of the file that failed.
-  const misusedFlag = secrets.find((secret) => secret.expectsFile && error.file?.endsWith(secret.text))?.expectsFile
-  if (misusedFlag === undefined) {
-    return { message: hide(redactParserError(error.message, invocation))!, hint: hide(error.hint), file, stack }
-  }
-  const hint = `${misusedFlag} takes the name of a file, not its content. The value is not shown, because it may be a secret.`
-  return { message: hide(error.message.replaceAll(error.file!, `the file in ${misusedFlag}`))!, hint, file, stack }
 }
 
 /** Keeps the line breaks in a message and escapes all other control characters. */

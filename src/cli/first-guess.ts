@@ -1,7 +1,9 @@
-/* Hints for common usage errors: servers that are specified without --connect, and missing required input. */
+/*
+ * Suggests --connect to a user who has named servers in another way: as an argument, or with the flag of another tool.
+ * The hint is given only if the error message mentions that argument or flag, so that it addresses the actual error.
+ */
 
 import type { Command } from '@oclif/core/command'
-import type { ErrorDetails } from '../support/errors.ts'
 import { isHostAddress } from '../support/host-address.ts'
 
 /** The arguments, flags and examples that a command's class declares. */
@@ -15,11 +17,9 @@ const ID_OR_RELEASE = /^(server\.)?\d+(\.\d+){0,2}(,|$)/
 /** The flags that zkCli.sh, Kafka's tools and others use to specify servers. */
 const SERVER_FLAG = /^--?(?:servers?|hosts?|zk|zookeeper|bootstrap-server)$/
 const TARGET_FLAG = /^-(?:c|-connect|-ensemble|-inventory)\b/
-/** Captures what follows the command in an example, up to a pipe or a redirection. */
-const EXAMPLE_ARGUMENTS = /<%= command\.id %>(.*?)(?: [|>] .*)?$/
 
 /** Whether --connect is the shared connection flag, which takes HOST:PORT. Its help group identifies it. */
-const takesClientPorts = ({ flags }: Pick<Usage, 'flags'>): boolean => flags?.connect?.helpGroup === 'CONNECTION'
+export const takesClientPorts = ({ flags }: Pick<Usage, 'flags'>): boolean => flags?.connect?.helpGroup === 'CONNECTION'
 
 /** Suggests --connect if the error `message` is about servers that were specified in another way. */
 export function connectHint(message: string, argv: readonly string[], usage: Usage | undefined): string | undefined {
@@ -75,33 +75,4 @@ function argumentHint(
   const isStray = message === `Unexpected argument: ${word}` && Object.keys(usage?.args ?? {}).length === 0
   if (!isStray || !HOST_NAMES.test(word)) return undefined
   return `Pass a server as --connect ${word}, or an ensemble as --ensemble ${word}.`
-}
-
-/** Mentions --member if the error is about missing files. */
-export function memberHint(missing: ErrorDetails['missing'], { flags }: Usage): string | undefined {
-  // In a roll, --member selects the servers to restart, and not the files to read.
-  const readsMember = flags?.member !== undefined && flags.member.helpGroup !== 'ROLL'
-  const lacksFiles = readsMember && missing === 'files'
-  return lacksFiles ? "To read a member's files, pass --connect ssh://HOST, or --ensemble NAME --member ID." : undefined
-}
-
-/** Returns an example of the command, without the surrounding pipeline and with --dry-run instead of --execute. */
-export function exampleOf(name: string, { examples = [], flags }: Usage): string | undefined {
-  const lines = examples.map((example) => (typeof example === 'string' ? example : example.command))
-  const argumentLists = lines.map((line) => EXAMPLE_ARGUMENTS.exec(line)?.[1]).filter((args) => args !== undefined)
-  if (argumentLists.length === 0) return undefined
-  const args = takesClientPorts({ flags }) ? argumentsWithTarget(argumentLists) : argumentLists[0]!
-  return name + args.replace(' --execute', ' --dry-run').replace(' --json', '')
-}
-
-/** A new user has no zkops.yaml. If the first example relies on one, an example that lists its servers is preferred. */
-function argumentsWithTarget(argumentLists: readonly string[]): string {
-  const firstArgs = argumentLists[0]!
-  const hasOnlyFlags = firstArgs === '' || firstArgs.startsWith(' --')
-  const namesFile = / --(config|from) /.test(firstArgs)
-  if (!hasOnlyFlags || namesFile) return firstArgs
-
-  const connectArgs = argumentLists.find((args) => args.includes(' --connect '))
-  if (connectArgs !== undefined) return connectArgs
-  return firstArgs.includes(' --ensemble ') ? firstArgs : `${firstArgs} --ensemble prod`
 }

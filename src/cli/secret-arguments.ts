@@ -1,6 +1,7 @@
 /* Finds secrets on the command line so that errors can redact them. Most are passed in place of a file name. */
+
 import { existsSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
+import { dirname } from 'node:path'
 import { SECRET_PARAMETER, SECRET_WORD } from '../support/secrets.ts'
 
 export interface SecretArgument {
@@ -16,19 +17,13 @@ export interface Invocation {
   readonly environment: Readonly<Record<string, string | undefined>>
 }
 
-const HIDDEN = '(hidden)'
-/** A shorter secret is redacted only as a whole word, because it may occur inside a word of the message. */
-const MIN_DISTINCT_LENGTH = 8
-const FLAG = /^(--[a-z-]+(=|$)|-[a-zA-Z]$)/
 const PASSWORD_FILE = /^--([\w-]+-)?password-file$/
 const KEY_FILE = /^(--(identity|jaas|(admin-)?(tls-key|client-config))|ZKOPS_BACKUP_IDENTITY)$/
 /** Flags of other tools. No zkops flag takes a secret, so these always cause a usage error. */
 const SECRET_FLAG = new RegExp(String.raw`^--?(?:[\w.-]*[.-])?(?:${SECRET_WORD}|auth|digest)$`, 'i')
-/** In these commands, an unexpected argument is probably part of a value or an ACL. */
-const TAKES_VALUES = /^znode:(create|set|setacl)$/
 
 /** Patterns that are matched in any text, because secrets can also come from the inventory. Group 1 is the secret. */
-const KEY_PATTERNS: readonly RegExp[] = [
+export const KEY_PATTERNS: readonly RegExp[] = [
   // An age identity.
   /(AGE-(?:SECRET-KEY|PLUGIN)-[0-9A-Z-]{16,})/gi,
   // The body of a PEM key, also with escaped line breaks.
@@ -66,7 +61,7 @@ function isFileName(value: string, isPassword: boolean): boolean {
   return hasDirectory && existsSync(dirname(value))
 }
 
-const matchesOf = (text: string, patterns: readonly RegExp[]): string[] =>
+export const matchesOf = (text: string, patterns: readonly RegExp[]): string[] =>
   patterns.flatMap((pattern) => [...text.matchAll(pattern)].map((match) => match[1]!))
 
 /** Pairs each flag with the argument that would be its value. */
@@ -105,37 +100,4 @@ export function secretArguments({ argv, environment }: Invocation): SecretArgume
   ]
   const embeddedSecrets = [...argv, ...variables].flatMap((word) => matchesOf(word ?? '', ARGUMENT_PATTERNS))
   return [...secrets, ...embeddedSecrets.map((text) => ({ text }))]
-}
-
-const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
-
-/** Redacts secrets in a message, including their quoted forms and their forms resolved as paths. */
-export function redactSecretArguments(message: string, secrets: readonly SecretArgument[]): string {
-  let text = message
-  // A secret may contain a shorter one, and would no longer match once that is hidden.
-  const longestFirst = secrets.toSorted((a, b) => b.text.length - a.text.length)
-  for (const secret of longestFirst) {
-    const jsonForm = JSON.stringify(secret.text).slice(1, -1)
-    const shellForm = secret.text.replaceAll("'", "'\\''")
-    const forms = [secret.text, jsonForm, shellForm]
-    if (secret.expectsFile !== undefined) forms.unshift(resolve(secret.text))
-    const anyForm = `(?:${forms.map(escapeRegExp).join('|')})`
-    const pattern = secret.text.length < MIN_DISTINCT_LENGTH ? `(?<![\\w-])${anyForm}(?![\\w-])` : anyForm
-    text = text.replace(new RegExp(pattern, 'g'), HIDDEN)
-  }
-  // An ellipsis is the placeholder in an example, not a key.
-  return matchesOf(text, KEY_PATTERNS)
-    .filter((key) => key !== '…')
-    .reduce((rest, key) => rest.replaceAll(key, HIDDEN), text)
-}
-
-/** Redacts the arguments quoted in a parser error if they may contain a password or parts of a value. */
-export function redactParserError(message: string, { command = '', argv }: Invocation): string {
-  // A stray argument may be a password, as in `--auth-user alice SECRET`.
-  const hasLogin = argv.some((word) => /^--(admin-)?auth-user\b/.test(word))
-  if (!TAKES_VALUES.test(command) && !hasLogin) return message
-  const hideUnlessFlag = (word: string): string => (argv.includes(word) && FLAG.test(word) ? word : HIDDEN)
-  return message
-    .replace(/^(Unexpected arguments?: ).*/s, `$1${HIDDEN}`)
-    .replace(/(?<=^Nonexistent flags?: ).*/s, (list) => [...new Set(list.split(', ').map(hideUnlessFlag))].join(', '))
 }

@@ -7,8 +7,6 @@ import { ZkopsError } from '../../support/errors.ts'
 import { type ParsedId, parseId } from '../../support/id64.ts'
 import { MAX_WAIT_DAYS, MAX_WAIT_MS } from '../../support/limits.ts'
 import { parseSizeBytes } from '../../support/size.ts'
-import { type ParsedTime, parseTime } from '../../support/time.ts'
-import { parseTimeZone, type TimeZone } from '../../support/time-zone.ts'
 import { parsePathGlob, parseZnodePath } from '../../support/znode-path.ts'
 
 /** The parsed values of a set of flags. */
@@ -116,43 +114,6 @@ export function listsOf(words: readonly string[], flag: string): readonly string
     else lists.push(values.join(','))
   }
   return lists
-}
-
-/** A timestamp, a Unix time, or an age relative to now. Commands that use this flag also take TIME_ZONE. */
-export const time = Flags.custom<ParsedTime>({
-  helpValue: '<time>',
-  parse: async (input, { argv }) => parseTime(input, startTimeMs(), timeZoneFromArgv(argv)),
-})
-
-export const TIME_ZONE = {
-  'time-zone': Flags.custom<TimeZone>({
-    summary: 'Zone of times given without one, such as Asia/Shanghai, +08:00 or local (default: UTC).',
-    helpValue: '<zone>',
-    parse: async (input) => parseTimeZone(input),
-  })(),
-}
-
-let startedMs: number | undefined
-
-/** The reference time for all ages on the command line. */
-export function startTimeMs(): number {
-  startedMs ??= Date.now()
-  return startedMs
-}
-
-/** In a shell, the ages of each line count from its own start. */
-export function resetStartTime(): void {
-  startedMs = undefined
-}
-
-/** Reads `--time-zone` from the command line, because oclif parses each flag in isolation. */
-export function timeZoneFromArgv(argv: readonly string[]): TimeZone | undefined {
-  for (const [i, word] of argv.entries()) {
-    if (word === '--') break
-    if (word === '--time-zone') return parseTimeZone(argv[i + 1] ?? '')
-    if (word.startsWith('--time-zone=')) return parseTimeZone(word.slice('--time-zone='.length))
-  }
-  return undefined
 }
 
 /** A release (`3.8.6`) or a release line (`3.8`). */

@@ -1,8 +1,9 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { isoTime } from '../../support/time.ts'
-import { type FlagValues, SELECTION, size, TIME_ZONE, textOrJsonl, time } from './common.ts'
+import { type FlagValues, SELECTION, size, textOrJsonl } from './common.ts'
 import { kindFlag, NODE_SELECTION, PATH_PATTERN } from './snapshot.ts'
+import { TIME_ZONE, time } from './time.ts'
 
 /** The search criteria and output flags of the find commands. */
 export const FIND = <const K extends string>(kinds: readonly K[]) => ({

@@ -3,9 +3,10 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { isHostAddress } from '../../support/host-address.ts'
 import { BACKUP_SOURCE } from './backup.ts'
-import { configFlag, type FlagValues, time, znodePath } from './common.ts'
+import { configFlag, type FlagValues, znodePath } from './common.ts'
 import { inputOf, MEMBER } from './input.ts'
 import { heavyFlag, liveContext, liveOptions, ZNODE_FLAGS } from './live.ts'
+import { time } from './time.ts'
 import { TREE_FILES } from './tree.ts'
 
 export const INSPECT_INPUT_ARG = Args.string({

@@ -9,11 +9,10 @@ import {
   SELECTION,
   sessionId,
   size,
-  TIME_ZONE,
-  time,
   zxid,
 } from './common.ts'
 import { DATA_DIR_FLAGS, MEMBER } from './input.ts'
+import { TIME_ZONE, time } from './time.ts'
 import { DECODE, PARQUET_OUTPUT, RAW_CSV, valueFlags } from './value.ts'
 
 /** The argument of all commands that read logs. */

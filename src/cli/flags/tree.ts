@@ -8,8 +8,9 @@ import { timeOf, unixTimeMs } from '../../support/time.ts'
 import type { TimeZone } from '../../support/time-zone.ts'
 import { parseZnodePath } from '../../support/znode-path.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { juteMaxbuffer, startTimeMs, TIME_ZONE, timeZoneFromArgv } from './common.ts'
+import { juteMaxbuffer } from './common.ts'
 import { DATA_DIR_FLAGS, MEMBER } from './input.ts'
+import { startTimeMs, TIME_ZONE, timeZoneFromArgv } from './time.ts'
 
 const INPUT_DESCRIPTION =
   'snapshot file (read without logs), - for standard input, or a data directory or zoo.cfg (newest usable snapshot plus logs)'

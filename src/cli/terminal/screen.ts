@@ -34,6 +34,7 @@ const CLEAR_TO_LINE_END = '\x1b[K'
 const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l'
 /** Undoes ENTER. */
 const LEAVE = '\x1b[?7h\x1b[?25h\x1b[?1049l'
+const STDOUT_FD = 1
 const DEFAULT_ROWS = 24
 /** As a process id, 0 stands for the whole process group. */
 const PROCESS_GROUP = 0
@@ -46,92 +47,111 @@ export function hasScreen(output: NodeJS.WriteStream, environment: NodeJS.Proces
   return output.isTTY === true && environment.TERM !== 'dumb' && environment.TERM !== ''
 }
 
-export function openScreen({ key, redraw }: ScreenEvents): Screen {
-  const { stdin: input, stdout: output } = process
-  const isInputTty = input.isTTY === true
-  let previousFrame: readonly string[] = []
-  let isOpen = false
+export function openScreen(events: ScreenEvents): Screen {
+  const screen = new AlternateScreen(events)
+  screen.open()
+  return screen
+}
 
-  const enter = () => {
-    isOpen = true
-    previousFrame = []
-    if (isInputTty) input.setRawMode(true)
-    writeAll(1, Buffer.from(ENTER + CLEAR_SCREEN))
-  }
-  const leave = () => {
-    if (!isOpen) return
-    isOpen = false
-    // Both calls fail if the terminal has been closed, and then the error can be neither handled nor reported.
-    if (isInputTty) attempt(() => input.setRawMode(false))
-    attempt(() => writeAll(1, Buffer.from(LEAVE)))
-  }
-  const repaint = () => {
-    previousFrame = []
-    redraw()
+class AlternateScreen implements Screen {
+  private readonly events: ScreenEvents
+  private readonly isInputTty = process.stdin.isTTY === true
+  private readonly keys = keyReader((names) => this.dispatchKeys(names))
+  private previousFrame: readonly string[] = []
+  /** False while the process is suspended, and after `close`. */
+  private isOpen = false
+  private resumeTimer: NodeJS.Timeout | undefined
+
+  constructor(events: ScreenEvents) {
+    this.events = events
   }
 
-  const onResume = () => {
-    if (!isOpen) enter()
-    repaint()
-  }
-  let resumeTimer: NodeJS.Timeout | undefined
-  const suspend = () => {
-    leave()
-    process.kill(PROCESS_GROUP, 'SIGTSTP')
-    // Without a job-control shell the process is not stopped, so no SIGCONT arrives.
-    resumeTimer = setTimeout(onResume, RESUME_MS)
-  }
-  const onHangup = () => {
-    leave()
-    exitByHangup()
+  open(): void {
+    process.on('exit', this.leave)
+    // Leave the alternate screen before an exception is printed, or the report would disappear with it.
+    process.on('uncaughtExceptionMonitor', this.leave)
+    process.on('SIGHUP', this.onHangup)
+    process.on('SIGCONT', this.onResume)
+    process.stdout.on('resize', this.repaint)
+    if (this.isInputTty) {
+      process.stdin.on('data', this.keys.onInput)
+      process.stdin.on('end', this.onHangup)
+      process.stdin.on('error', this.onHangup)
+    }
+    this.enter()
   }
 
-  const dispatchKeys = (names: readonly string[]) => {
-    for (const name of names) {
-      if (name === 'suspend') suspend()
-      else if (name === 'interrupt') process.kill(process.pid, 'SIGINT')
-      else if (name === 'redraw') repaint()
-      else key(name)
+  get size(): FrameSize {
+    return { columns: (process.stdout.columns || DEFAULT_COLUMNS) - 1, rows: process.stdout.rows || DEFAULT_ROWS }
+  }
+
+  draw(lines: readonly string[]): void {
+    if (!this.isOpen) return
+    const { rows } = this.size
+    const frame = lines.slice(0, rows)
+    const text = frameDiff(this.previousFrame, frame)
+    this.previousFrame = frame
+    if (text !== '') writeAll(STDOUT_FD, Buffer.from(text))
+  }
+
+  close(): void {
+    this.leave()
+    clearTimeout(this.resumeTimer)
+    this.keys.cancel()
+    process.off('exit', this.leave)
+    process.off('uncaughtExceptionMonitor', this.leave)
+    process.off('SIGHUP', this.onHangup)
+    process.off('SIGCONT', this.onResume)
+    process.stdout.off('resize', this.repaint)
+    if (this.isInputTty) {
+      process.stdin.off('data', this.keys.onInput).off('end', this.onHangup).off('error', this.onHangup).pause()
     }
   }
-  const { onInput, cancel: cancelInput } = keyReader(dispatchKeys)
 
-  process.on('exit', leave)
-  // Leave the alternate screen before an exception is printed, or the report would disappear with it.
-  process.on('uncaughtExceptionMonitor', leave)
-  process.on('SIGHUP', onHangup)
-  process.on('SIGCONT', onResume)
-  output.on('resize', repaint)
-  if (isInputTty) {
-    input.on('data', onInput)
-    input.on('end', onHangup)
-    input.on('error', onHangup)
+  private dispatchKeys(names: readonly string[]): void {
+    for (const name of names) {
+      if (name === 'suspend') this.suspend()
+      else if (name === 'interrupt') process.kill(process.pid, 'SIGINT')
+      else if (name === 'redraw') this.repaint()
+      else this.events.key(name)
+    }
   }
-  enter()
 
-  return {
-    get size() {
-      return { columns: (output.columns || DEFAULT_COLUMNS) - 1, rows: output.rows || DEFAULT_ROWS }
-    },
-    draw(lines) {
-      if (!isOpen) return
-      const { rows } = this.size
-      const frame = lines.slice(0, rows)
-      const text = frameDiff(previousFrame, frame)
-      previousFrame = frame
-      if (text !== '') writeAll(1, Buffer.from(text))
-    },
-    close() {
-      leave()
-      clearTimeout(resumeTimer)
-      cancelInput()
-      process.off('exit', leave)
-      process.off('uncaughtExceptionMonitor', leave)
-      process.off('SIGHUP', onHangup)
-      process.off('SIGCONT', onResume)
-      output.off('resize', repaint)
-      if (isInputTty) input.off('data', onInput).off('end', onHangup).off('error', onHangup).pause()
-    },
+  private suspend(): void {
+    this.leave()
+    process.kill(PROCESS_GROUP, 'SIGTSTP')
+    // Without a job-control shell the process is not stopped, so no SIGCONT arrives.
+    this.resumeTimer = setTimeout(this.onResume, RESUME_MS)
+  }
+
+  private enter(): void {
+    this.isOpen = true
+    this.previousFrame = []
+    if (this.isInputTty) process.stdin.setRawMode(true)
+    writeAll(STDOUT_FD, Buffer.from(ENTER + CLEAR_SCREEN))
+  }
+
+  private readonly leave = (): void => {
+    if (!this.isOpen) return
+    this.isOpen = false
+    // Both calls fail if the terminal has been closed, and then the error can be neither handled nor reported.
+    if (this.isInputTty) attempt(() => process.stdin.setRawMode(false))
+    attempt(() => writeAll(STDOUT_FD, Buffer.from(LEAVE)))
+  }
+
+  private readonly repaint = (): void => {
+    this.previousFrame = []
+    this.events.redraw()
+  }
+
+  private readonly onResume = (): void => {
+    if (!this.isOpen) this.enter()
+    this.repaint()
+  }
+
+  private readonly onHangup = (): void => {
+    this.leave()
+    exitByHangup()
   }
 }
 

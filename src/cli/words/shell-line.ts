@@ -5,8 +5,9 @@ import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { findCommand } from '../../support/words/find-command.ts'
 import { entriesOf, type Meaning, WORDS } from '../../support/words/table.ts'
+import { withFlags } from './command-argv.ts'
 import { isTargetFlag, type KnownFlags, type Token, tokenize, wordsOf } from './tokens.ts'
-import { helpLine, type Translated, translate, type Vocabulary, withFlags } from './translate.ts'
+import { helpLine, type Translated, translate, type Vocabulary } from './translate.ts'
 
 /** The commands that may run in the shell. All others assume that they have the process to themselves. */
 const RUNS_IN_SHELL = /^(znode[: ]|ensemble[: ](status|metrics|connections|sessions|watches)|reconfig:show|help$)/

@@ -46,38 +46,52 @@ export async function unknownCommand(match: FoundCommand, vocabulary: Vocabulary
   })
 }
 
-/**
- * Returns the most likely line that names a command, or undefined. A known word is moved, and any other is respelled.
- */
-async function findCorrectedLine(
-  { name, rest }: FoundCommand,
-  { ids, syntaxOf }: Vocabulary,
-): Promise<string[] | undefined> {
+/** Returns the most likely line that names a command. A known word is moved, and any other is respelled. */
+async function findCorrectedLine({ name, rest }: FoundCommand, vocabulary: Vocabulary): Promise<string[] | undefined> {
   const [typedWord = '', ...laterWords] = rest
   const word = typedWord.toLowerCase()
   const shortForms = entriesOf(WORDS).map(([spelling]) => spelling)
-  const commandNames = [...ids.map(commandName), ...shortForms].map((text) => text.split(' '))
-  const words = new Set([...commandNames.flat(), ...SYNONYMS.flat()])
-  const isKnown = [...words].some((knownWord) => knownWord.toLowerCase() === word)
-  const candidates = isKnown
-    ? rearrangements(typedWord, laterWords, commandNames)
-    : findSimilarWords(word, words).map((similarWord) => [...name, similarWord, ...laterWords])
+  const commandNames = [...vocabulary.ids.map(commandName), ...shortForms].map((text) => text.split(' '))
+  const knownWords = new Set([...commandNames.flat(), ...SYNONYMS.flat()])
+  const isTypedWord = (other: string): boolean => other.toLowerCase() === word
 
-  // A command that only reads is preferred to a change.
+  if ([...knownWords].some(isTypedWord)) {
+    return chooseLine(vocabulary, {
+      lines: rearrangements(typedWord, laterWords, commandNames),
+      usesWord: (matchedName) => matchedName.some(isTypedWord),
+      allowsChange: true,
+    })
+  }
+  return chooseLine(vocabulary, {
+    lines: findSimilarWords(word, knownWords).map((similarWord) => [...name, similarWord, ...laterWords]),
+    usesWord: (matchedName) => matchedName.length > name.length,
+    allowsChange: word.length >= MIN_LENGTH_TO_SUGGEST_CHANGE,
+  })
+}
+
+interface Candidates {
+  readonly lines: readonly string[][]
+  /** Whether the corrected word has become part of the command's name, and not merely an argument. */
+  readonly usesWord: (matchedName: readonly string[]) => boolean
+  /** Whether a command that makes changes may be suggested. */
+  readonly allowsChange: boolean
+}
+
+/** Returns the first line that names a command. A command that only reads is preferred to a change. */
+async function chooseLine(
+  { ids, syntaxOf }: Vocabulary,
+  { lines, usesWord, allowsChange }: Candidates,
+): Promise<string[] | undefined> {
   let firstChangingLine: string[] | undefined
-  for (const line of candidates) {
-    const { id, name: matchedName } = findCommand(ids, line)
-    // The word, or its respelling, must become part of the command's name, and not merely an argument.
-    const usesWord = isKnown
-      ? matchedName.some((part) => part.toLowerCase() === word)
-      : matchedName.length > name.length
-    if (!ids.includes(id) || !usesWord) continue
+  for (const line of lines) {
+    const { id, name } = findCommand(ids, line)
+    if (!ids.includes(id) || !usesWord(name)) continue
     const { flags } = await syntaxOf(id)
     const isChange = 'execute' in flags
     if (!isChange) return line
     firstChangingLine ??= line
   }
-  return isKnown || word.length >= MIN_LENGTH_TO_SUGGEST_CHANGE ? firstChangingLine : undefined
+  return allowsChange ? firstChangingLine : undefined
 }
 
 /** A known word is not a typing error: it is in the wrong position, or is only part of a command's name. */

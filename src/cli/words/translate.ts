@@ -1,24 +1,17 @@
-/* Rewrites a line with the words and flags of other tools as a line of zkops. Any other line stays as it is. */
+/*
+ * Rewrites a line with the words and flags of other tools as a line of zkops. Any other line stays as it is. A short
+ * form, such as `get`, stands for a command and its implied words. A flag or an argument may redirect the line to
+ * another command, as in `get -w`. A word without an equivalent has advice instead, which is thrown as an error.
+ */
 
-import { ZkopsError } from '../../support/errors.ts'
-import { commandName, type FoundCommand, isFlag, resolveMeaning } from '../../support/words/find-command.ts'
+import { commandName, type FoundCommand, resolveMeaning } from '../../support/words/find-command.ts'
 import type { Advice } from '../../support/words/table.ts'
 import { adviceError } from './advice.ts'
-import {
-  addressIn,
-  type Line,
-  offlineCommand,
-  withKnownArguments,
-  withPrefixRule,
-  withZnodeBelow,
-} from './arguments.ts'
+import { addressIn, type Line, offlineCommand } from './arguments.ts'
+import { commandArgv, type Syntax } from './command-argv.ts'
+import { withPlaceholdersFilled, withValue } from './placeholders.ts'
 import { unknownCommand } from './suggest.ts'
-import { argumentsOf, type KnownFlags, type Token, tokenize, wordsOf } from './tokens.ts'
-
-export interface Syntax {
-  readonly flags: KnownFlags
-  readonly args: Readonly<Record<string, { readonly required?: boolean }>>
-}
+import { argumentsOf, type Token, tokenize, wordsOf } from './tokens.ts'
 
 export interface Vocabulary {
   readonly ids: readonly string[]
@@ -32,9 +25,6 @@ export interface Translated {
 
 /** A line without a command of its own is read with the flags of this one, which are the connection flags. */
 const CONNECTION_ONLY = 'shell'
-/** The keys of etcd need no slash. An address such as zk1:2181 is no such key. */
-const RELATIVE_KEY = /^\w[\w./-]*$/
-const ID_OR_RELEASE = /^(server\.)?\d+(\.\d+){0,2}($|[,=])/
 
 interface ShellContext {
   /** The current znode. */
@@ -51,28 +41,18 @@ export async function translate(
 ): Promise<Translated> {
   const { ids, syntaxOf } = vocabulary
   const { name, advice } = match
-  const readLine = async (id: string, implied: readonly string[], argv: readonly string[]): Promise<Line> => {
-    const { flags } = await syntaxOf(ids.includes(id) ? id : CONNECTION_ONLY)
-    return { id, implied, tokens: tokenize(id, flags, argv) }
-  }
-  const tokensForAdvice = async ({ id, tokens }: Line): Promise<Token[]> => {
-    const targetLine = await readLine(id, [], target)
-    return [...targetLine.tokens, ...tokens]
-  }
 
-  const typedLine = await readLine(match.id, match.implied, [...match.leading, ...match.rest])
-  if (advice !== undefined) throw adviceError(advice, { name, tokens: await tokensForAdvice(typedLine) })
+  const typedLine = await readLine(vocabulary, match.id, match.implied, [...match.leading, ...match.rest])
+  if (advice !== undefined) {
+    throw adviceError(advice, { name, tokens: await tokensWithTarget(vocabulary, typedLine, target) })
+  }
 
   const isShortForm = name.join(':') !== match.id
   // `ls snapshot.1f` reads a file. In the shell, which sets `cwd`, the same argument is a znode.
   const mayArgumentsSelectCommand = isShortForm && cwd === undefined
   let redirectedLine = redirectByFlag(typedLine, ids)
   if (mayArgumentsSelectCommand) redirectedLine ??= redirectByArguments(typedLine, name)
-  let line = typedLine
-  if (redirectedLine !== undefined) {
-    // The new command has other flags, so the words are split again.
-    line = await readLine(redirectedLine.id, redirectedLine.implied, wordsOf(redirectedLine.tokens))
-  }
+  const line = redirectedLine === undefined ? typedLine : await retokenize(vocabulary, redirectedLine)
   if (!ids.includes(line.id)) {
     throw await unknownCommand({ ...match, leading: [...target, ...match.leading] }, vocabulary)
   }
@@ -80,45 +60,43 @@ export async function translate(
   const cause = line.tokens.find(hasAdvice)
   if (cause !== undefined) {
     const shownName = redirectedLine === undefined ? name : [...commandName(line.id).split(' '), ...line.implied]
-    throw adviceError(cause.meaning, { name: shownName, tokens: await tokensForAdvice(line), cause })
+    throw adviceError(cause.meaning, {
+      name: shownName,
+      tokens: await tokensWithTarget(vocabulary, line, target),
+      cause,
+    })
   }
 
   const syntax = await syntaxOf(line.id)
   return { id: line.id, argv: commandArgv(withPlaceholdersFilled(line, name), syntax, { cwd, isShortForm }) }
 }
 
+async function readLine(
+  { ids, syntaxOf }: Vocabulary,
+  id: string,
+  implied: readonly string[],
+  argv: readonly string[],
+): Promise<Line> {
+  const { flags } = await syntaxOf(ids.includes(id) ? id : CONNECTION_ONLY)
+  return { id, implied, tokens: tokenize(id, flags, argv) }
+}
+
+/** The command of a redirected line has other flags, so the words are split again. */
+function retokenize(vocabulary: Vocabulary, { id, implied, tokens }: Line): Promise<Line> {
+  return readLine(vocabulary, id, implied, wordsOf(tokens))
+}
+
+async function tokensWithTarget(vocabulary: Vocabulary, line: Line, target: readonly string[]): Promise<Token[]> {
+  const targetLine = await readLine(vocabulary, line.id, [], target)
+  return [...targetLine.tokens, ...line.tokens]
+}
+
 /** Whether the token is a flag of another tool that has no equivalent. */
 const hasAdvice = (token: Token): token is Token & { readonly meaning: Advice } => typeof token.meaning === 'object'
-
-/** Rewrites the arguments and flags, once the command is settled. */
-function commandArgv(
-  typedLine: Line,
-  { flags, args }: Syntax,
-  { cwd, isShortForm }: { cwd: string | undefined; isShortForm: boolean },
-): string[] {
-  let line = typedLine
-  const parentPath = cwd ?? baseOutsideShell(line, isShortForm)
-  if (args.znode !== undefined && parentPath !== undefined) {
-    line = withZnodeBelow(parentPath, line, args.znode.required !== true)
-  }
-  if (isShortForm) line = withKnownArguments(line)
-  const argv = line.tokens.flatMap((token) => translateToken(token, flags))
-  return withFlags(argv, withPrefixRule(line).implied)
-}
-
-/** Outside a shell, only a short form takes a relative key, which starts at the root. */
-function baseOutsideShell({ tokens }: Line, isShortForm: boolean): string | undefined {
-  return isShortForm && RELATIVE_KEY.test(argumentsOf(tokens)[0]?.words[0] ?? '') ? '/' : undefined
-}
 
 /** The line that prints what --help asks for. */
 export function helpLine({ name, rest }: FoundCommand): Translated {
   return { id: 'help', argv: ['--', ...name, ...rest.slice(0, 1), '--help'] }
-}
-
-/** Adds flags at the end, but before a `--`. */
-export function withFlags(argv: readonly string[], flags: readonly string[]): string[] {
-  return argv.toSpliced(argv.includes('--') ? argv.indexOf('--') : argv.length, 0, ...flags)
 }
 
 /** The line for the command that a flag selects, as in "get -w". If several do, "reconfig add" wins. */
@@ -139,55 +117,4 @@ function redirectByArguments(line: Line, name: readonly string[]): Line | undefi
   if (name.join(' ') === 'stat' && !hasPath) return { ...line, id: 'ensemble:metrics', implied: ['--command=srvr'] }
   const id = offlineCommand(line)
   return id === undefined ? undefined : { ...line, id }
-}
-
-/** Replaces `{}` with the token's value, and `{,}` with its comma-separated items. */
-function withValue(words: readonly string[], { value = '' }: Token): string[] {
-  // etcdctl takes its addresses as URLs.
-  const bareValue = value.replace(/(^|,)https?:\/\//g, '$1')
-  return words.flatMap((word) => (word === '{,}' ? bareValue.split(',') : word.replace('{}', () => bareValue)))
-}
-
-/**
- * Moves the typed arguments into the placeholders `{1}` and `{2}` of the implied words.
- * In the result, the implied arguments are the first tokens, and `implied` has only flags.
- */
-function withPlaceholdersFilled({ id, implied, tokens }: Line, name: readonly string[]): Line {
-  const args = argumentsOf(tokens)
-  const usedArgs = new Set<Token>()
-  const fill = (_: string, position: string): string => {
-    const token = args[Number(position) - 1]
-    if (token === undefined) {
-      const meaning = [commandName(id), ...implied].join(' ').replace(/\{(\d)\}/g, 'ARG$1')
-      throw new ZkopsError('usage', `missing argument ${position} of "${name.join(' ')}"`, {
-        missing: 'argument',
-        hint: `It stands for: zkops ${meaning}`,
-      })
-    }
-    usedArgs.add(token)
-    return token.words[0]!
-  }
-  // A setting may be typed as one argument, KEY=VALUE.
-  const templates = args.length === 1 ? implied.map((word) => word.replace('={2}', '')) : implied
-  const words = templates.map((word) => word.replace(/\{(\d)\}/g, fill))
-  const argumentCount = implied.some(isFlag) ? implied.findIndex(isFlag) : implied.length
-  const impliedArgs = words.slice(0, argumentCount).map((word) => ({ words: [word] }))
-  return {
-    id,
-    implied: words.slice(argumentCount),
-    tokens: [...impliedArgs, ...tokens.filter((token) => !usedArgs.has(token))],
-  }
-}
-
-/** Translates another tool's flag. If the command has no equivalent, it stays as typed, for the parser to report. */
-function translateToken(token: Token, flags: KnownFlags): readonly string[] {
-  const { meaning, words, value = '' } = token
-  // A meaning is the replacement text, with `{}` for the value. An empty one drops the flag.
-  if (typeof meaning !== 'string') return words
-  if (meaning === '') return []
-  const name = /^--([\w-]+)/.exec(meaning)?.[1] ?? ''
-  // Other commands take a server id or a release with --server and --zookeeper.
-  const isIdOrRelease = name === 'connect' && ID_OR_RELEASE.test(value)
-  const hasEquivalent = name === 'json' || Object.hasOwn(flags, name)
-  return hasEquivalent && !isIdOrRelease ? withValue(meaning.split(' '), token) : words
 }
