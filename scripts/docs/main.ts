@@ -6,9 +6,9 @@
 
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { SHARED_GROUPS } from '../../src/cli/command-help.ts'
 import { ENVIRONMENT } from '../../src/cli/environment.ts'
 import { EXIT_CODE_TABLE } from '../../src/cli/exit-codes.ts'
+import { SHARED_GROUPS } from '../../src/cli/flag-help.ts'
 import { helpPages, readPage } from '../../src/support/help-pages.ts'
 import { thirdPartyLicenses } from '../package/third-party.ts'
 import { fillIn } from './fill-in.ts'

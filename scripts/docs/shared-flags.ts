@@ -1,4 +1,4 @@
-import { isShared } from '../../src/cli/command-help.ts'
+import { isShared } from '../../src/cli/flag-help.ts'
 import type { CommandDoc, FlagDoc } from './manifest.ts'
 import { flagTable } from './reference.ts'
 

@@ -23,42 +23,75 @@ export function rewriteProperties(
   edits: ReadonlyMap<string, string | Renamed | null>,
 ): Uint8Array {
   const changes = new Map<string, string | Renamed | null>([...editsForTrailingBackslash(file), ...edits])
-  const outputChunks: Uint8Array[] = []
-  const newline = firstLineEnding(file.bytes)
-  const copyBytes = (from: number, to: number) => outputChunks.push(file.bytes.subarray(from, to))
-  const writeEntry = (key: string, value: string | Renamed) => {
-    const text = typeof value === 'string' ? formatEntry(key, value) : formatEntry(value.key, value.value)
-    outputChunks.push(Buffer.from(text + newline, 'latin1'))
-  }
-
   const lastByKey = new Map(file.entries.map((entry) => [javaTrim(entry.key), entry]))
-  const newEntries = [...changes].filter(([key, value]) => value !== null && !lastByKey.has(key)).sort(dynamicFileLast)
-  const writeNewKeys = () => {
-    if (newEntries.length > 0 && !isAtLineStart(outputChunks)) outputChunks.push(Buffer.from(newline))
-    for (const [key, value] of newEntries) writeEntry(key, value!)
-  }
+  const additions = [...changes]
+    .filter(([key]) => !lastByKey.has(key))
+    .filter(setsValue)
+    .sort(dynamicFileLast)
   const finalEntry = file.entries.at(-1)
   const endsWithDynamicFile = finalEntry !== undefined && javaTrim(finalEntry.key) === DYNAMIC_FILE_KEY
 
-  // Copy the original bytes up to each edited entry, skip that entry, and write its replacement.
-  let copiedUpTo = 0
+  const output = new EditedCopy(file.bytes)
   for (const entry of file.entries) {
-    const key = javaTrim(entry.key)
     if (endsWithDynamicFile && entry === finalEntry) {
-      copyBytes(copiedUpTo, entry.start)
-      copiedUpTo = entry.start
-      writeNewKeys()
+      output.copyUpTo(entry.start)
+      output.writeOnNewLines(additions)
     }
-    // Undefined leaves the entry as it is, and null removes it.
+    const key = javaTrim(entry.key)
     const value = changes.get(key)
     if (value === undefined) continue
-    copyBytes(copiedUpTo, entry.start)
-    copiedUpTo = entry.end
-    if (value !== null && lastByKey.get(key) === entry) writeEntry(key, value)
+    output.copyUpTo(entry.start)
+    output.skipTo(entry.end)
+    if (value !== null && lastByKey.get(key) === entry) output.writeEntry(key, value)
   }
-  copyBytes(copiedUpTo, file.bytes.length)
-  if (!endsWithDynamicFile) writeNewKeys()
-  return Buffer.concat(outputChunks)
+  output.copyUpTo(file.bytes.length)
+  if (!endsWithDynamicFile) output.writeOnNewLines(additions)
+  return output.toBytes()
+}
+
+type Assignment = [key: string, value: string | Renamed]
+
+const setsValue = (edit: [string, string | Renamed | null]): edit is Assignment => edit[1] !== null
+
+/** Builds the new file in one pass over the original, whose bytes are either copied or skipped. */
+class EditedCopy {
+  private readonly original: Uint8Array
+  private readonly newline: string
+  private readonly chunks: Uint8Array[] = []
+  private position = 0
+
+  constructor(original: Uint8Array) {
+    this.original = original
+    this.newline = firstLineEnding(original)
+  }
+
+  copyUpTo(offset: number): void {
+    this.chunks.push(this.original.subarray(this.position, offset))
+    this.position = offset
+  }
+
+  skipTo(offset: number): void {
+    this.position = offset
+  }
+
+  writeEntry(key: string, value: string | Renamed): void {
+    const text = typeof value === 'string' ? formatEntry(key, value) : formatEntry(value.key, value.value)
+    this.chunks.push(Buffer.from(text + this.newline, 'latin1'))
+  }
+
+  writeOnNewLines(assignments: readonly Assignment[]): void {
+    if (assignments.length > 0 && !this.isAtLineStart()) this.chunks.push(Buffer.from(this.newline))
+    for (const [key, value] of assignments) this.writeEntry(key, value)
+  }
+
+  toBytes(): Uint8Array {
+    return Buffer.concat(this.chunks)
+  }
+
+  private isAtLineStart(): boolean {
+    const lastByte = this.chunks.findLast((chunk) => chunk.length > 0)?.at(-1)
+    return lastByte === undefined || lastByte === LF || lastByte === CR
+  }
 }
 
 function firstLineEnding(bytes: Uint8Array): string {
@@ -81,9 +114,4 @@ function editsForTrailingBackslash({ bytes, entries }: PropertiesFile): readonly
   const trailingBackslashes = /(\\*)(\r\n|\r|\n)?$/.exec(text)![1]!.length
   // Two backslashes are an escaped backslash, so only an odd number continues the line.
   return trailingBackslashes % 2 === 1 ? [[javaTrim(last.key), last.value]] : []
-}
-
-function isAtLineStart(outputChunks: readonly Uint8Array[]): boolean {
-  const lastByte = outputChunks.findLast((part) => part.length > 0)?.at(-1)
-  return lastByte === undefined || lastByte === LF || lastByte === CR
 }

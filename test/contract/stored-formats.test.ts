@@ -6,7 +6,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { readUndoFile } from '../../src/change/znodes/undo-file.ts'
+import { readUndoFile } from '../../src/change/znodes/read-undo-file.ts'
 import { prepareResume } from '../../src/operations/reconfig/resume.ts'
 import { prepareSaved, readSavedPlan } from '../../src/operations/reconfig/saved-plan.ts'
 import { zkops } from '../helpers/cli/run.ts'

@@ -10,6 +10,20 @@ import { readBytes } from './server-view.ts'
 /** Returns the file at a path, or an empty list if there is none. */
 type ReadFile = (file: string) => readonly ShellFile[]
 
+/** The environment files in the configuration directory, by the distribution that defines them. */
+interface EnvFiles {
+  readonly apacheFiles: readonly ShellFile[]
+  readonly debianFiles: readonly ShellFile[]
+}
+
+interface SystemdUnit {
+  readonly file: string
+  /** Empty if the unit is missing or unreadable. */
+  readonly text: string
+  /** The path of the configuration directory on the unit's host. */
+  readonly installedDir: string
+}
+
 const UNIT_FILE = '/etc/systemd/system/zookeeper.service'
 const DEBIAN_SCRIPT_START = new RegExp(`^ExecStart=${DEBIAN_HOME}/bin/zkServer\\.sh `, 'm')
 
@@ -23,27 +37,38 @@ export function readLauncherEnv(confDir: string, read: ReadFile = readShellFile)
   const debianFiles = read(join(confDir, 'environment')).filter(assignsAnyOf('ZOOMAIN|ZOOCFG|ZOOCFGDIR|JAVA_OPTS'))
   if (apacheFiles.length + debianFiles.length === 0) return null
 
-  // If confDir is in a copy of another host's /etc, read the systemd unit from that copy.
+  const files = { apacheFiles, debianFiles }
+  const unit = readUnit(confDir, read)
+  if (runsDebianScript(unit, files)) return debianScriptEnv(unit, files)
+  if (debianFiles.length > 0) return initScriptEnv(confDir, files, read)
+  return parseLauncherEnv(apacheFiles, 'apache')
+}
+
+/** If `confDir` is in a copy of another host's /etc, the unit is read from that copy. */
+function readUnit(confDir: string, read: ReadFile): SystemdUnit {
   const { root, installedDir } = splitAtEtc(resolve(confDir))
-  const unitText = read(root + UNIT_FILE)[0]?.text ?? ''
-  const runsDebianScript = DEBIAN_SCRIPT_START.test(unitText)
+  const file = root + UNIT_FILE
+  return { file, text: read(file)[0]?.text ?? '', installedDir }
+}
 
-  if (runsDebianScript && (debianFiles.length > 0 || unitSets(unitText, 'ZOOCFGDIR', installedDir))) {
-    // The script reads none of Apache's files, but the unit can make bash source java.env first.
-    const sourcesJavaEnv = unitSets(unitText, 'BASH_ENV', `${installedDir}/java.env`)
-    const preloadedFiles = sourcesJavaEnv ? apacheFiles.filter(({ file }) => file.endsWith('java.env')) : []
-    const unreadFiles = apacheFiles.filter((file) => !preloadedFiles.includes(file))
-    const sourcedFiles = [...preloadedFiles, ...debianFiles]
-    // parseLauncherEnv needs at least one file, even if all of them are then reported as unread.
-    const env = parseLauncherEnv(sourcedFiles.length > 0 ? sourcedFiles : apacheFiles, 'debian-script')
-    return withIgnoredFiles(
-      env,
-      unreadFiles,
-      `${root + UNIT_FILE} runs Debian's zkServer.sh, which does not read this file`,
-    )
-  }
-  if (debianFiles.length === 0) return parseLauncherEnv(apacheFiles, 'apache')
+/** Whether the unit runs Debian's zkServer.sh for this configuration directory. */
+function runsDebianScript(unit: SystemdUnit, { debianFiles }: EnvFiles): boolean {
+  if (!DEBIAN_SCRIPT_START.test(unit.text)) return false
+  return debianFiles.length > 0 || unitSets(unit.text, 'ZOOCFGDIR', unit.installedDir)
+}
 
+function debianScriptEnv(unit: SystemdUnit, { apacheFiles, debianFiles }: EnvFiles): JvmEnv {
+  // The script reads none of Apache's files, but the unit can make bash source java.env first.
+  const sourcesJavaEnv = unitSets(unit.text, 'BASH_ENV', `${unit.installedDir}/java.env`)
+  const preloadedFiles = sourcesJavaEnv ? apacheFiles.filter(({ file }) => file.endsWith('java.env')) : []
+  const unreadFiles = apacheFiles.filter((file) => !preloadedFiles.includes(file))
+  const sourcedFiles = [...preloadedFiles, ...debianFiles]
+  // parseLauncherEnv needs at least one file, even if all of them are then reported as unread.
+  const env = parseLauncherEnv(sourcedFiles.length > 0 ? sourcedFiles : apacheFiles, 'debian-script')
+  return withIgnoredFiles(env, unreadFiles, `${unit.file} runs Debian's zkServer.sh, which does not read this file`)
+}
+
+function initScriptEnv(confDir: string, { apacheFiles, debianFiles }: EnvFiles, read: ReadFile): JvmEnv {
   const etcDefaultFiles = read(join(confDir, '../../default/zookeeper')).filter(assignsAnyOf('JAVA_OPTS'))
   const env = parseLauncherEnv([...debianFiles, ...etcDefaultFiles], 'debian')
   return withIgnoredFiles(env, apacheFiles, `Debian's launcher reads ${debianFiles[0]!.file} instead of this file`)

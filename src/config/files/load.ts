@@ -1,7 +1,7 @@
 /* Loads a configuration file with its myid, dynamic file and java.env, falling back to copies in its directory. */
 
-import { existsSync, realpathSync } from 'node:fs'
-import { basename, dirname, isAbsolute, join, relative } from 'node:path'
+import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { attemptUnless } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -12,6 +12,7 @@ import { JavaError, javaTrim, parseInt64 } from '../java/values.ts'
 import { type JvmEnv, propertyValues } from '../jvm-env.ts'
 import { type Member, type MyId, type Setting, settingsOf } from '../member.ts'
 import type { Problem } from '../verdict/verdict.ts'
+import { adjacentFiles, NO_ADJACENT_FILES } from './adjacent-files.ts'
 import { readLauncherEnv } from './launcher-env.ts'
 import { isProblem } from './problem.ts'
 import { type DiskView, diskView, readBytes } from './server-view.ts'
@@ -75,46 +76,6 @@ export function buildMember(
   const myid: MyId = id === undefined ? { state: 'missing' } : { state: 'id', id: BigInt(id) }
   const flags = flagSettings(jvm)
   return { file, properties, settings, flags, jvm, dynamic, ensemble, myid, hasNextDynamicFile: false, writable: true }
-}
-
-interface AdjacentFiles {
-  readonly pathOverrides: ReadonlyMap<string, string>
-  readonly findings: readonly Finding[]
-}
-
-const NO_ADJACENT_FILES: AdjacentFiles = { pathOverrides: new Map(), findings: [] }
-
-/** Finds files next to zoo.cfg that stand in for paths on another machine, as in the output of `config generate`. */
-function adjacentFiles(file: string, dataDir: string | undefined, dynamicFile: string | undefined): AdjacentFiles {
-  const pathOverrides = new Map<string, string>()
-  const besideConfig = (name: string) => join(dirname(file), name)
-  const prefersCopies = isStaged(dirname(file), dynamicFile)
-  if (dataDir !== undefined && (prefersCopies || !existsSync(dataDir))) {
-    // A server resolves a relative path against its working directory.
-    const candidates = isAbsolute(dataDir) ? ['myid'] : [join(dataDir, 'myid'), 'myid']
-    const myidCopy = candidates.map(besideConfig).find(existsSync)
-    if (myidCopy !== undefined) pathOverrides.set(`${dataDir}/myid`, myidCopy)
-  }
-  if (dynamicFile !== undefined && (prefersCopies || !existsSync(dynamicFile))) {
-    const dynamicCopy = besideConfig(basename(dynamicFile))
-    if (dynamicCopy !== file && existsSync(dynamicCopy)) pathOverrides.set(dynamicFile, dynamicCopy)
-  }
-  const findings = [...pathOverrides].map(([wanted, read]): Finding => {
-    const message = `${relative(dirname(file), read)} next to the configuration was read instead of ${wanted}`
-    return { code: 'config.read-beside', severity: 'info', level: 'INFO', message, file, evidence: { wanted, read } }
-  })
-  return { pathOverrides, findings }
-}
-
-/** Detects a generated member directory that is not installed. Its paths may belong to another server on this machine. */
-function isStaged(directory: string, dynamicFile: string | undefined): boolean {
-  if (!existsSync(join(directory, 'myid'))) return false
-  // Without a dynamic file, the generated install script is the only sign. With one, the directory is staged if its
-  // copy is not the file that zoo.cfg refers to.
-  if (dynamicFile === undefined) return existsSync(join(directory, 'install.sh'))
-  const copy = join(directory, basename(dynamicFile))
-  if (!isAbsolute(dynamicFile) || !existsSync(copy)) return false
-  return !existsSync(dynamicFile) || realpathSync(dynamicFile) !== realpathSync(copy)
 }
 
 export function flagSettings(jvm: JvmEnv | null): ReadonlyMap<string, Setting> {

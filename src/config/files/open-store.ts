@@ -1,13 +1,14 @@
 /* Opens key stores and trust stores, and reads their certificates. */
 
-import { createPrivateKey, type X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import { readCertificate } from '../../formats/keystore/certificate.ts'
 import type { StoredKey } from '../../formats/keystore/decrypt.ts'
 import { isJks, readJks } from '../../formats/keystore/jks.ts'
-import { legacyCipherOf } from '../../formats/keystore/legacy-cipher.ts'
 import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { issuerChain } from '../security/issuers.ts'
+import { keyFailure, type StoreFailure } from './key-failure.ts'
+import { certificateBlocks, pemBlocks } from './pem-blocks.ts'
 
 export type StoreKind = 'PEM' | 'PKCS12' | 'JKS'
 
@@ -28,13 +29,6 @@ export type OpenedStore =
       readonly privateKeys?: readonly StoredKey[]
     }
   | StoreFailure
-
-interface StoreFailure {
-  readonly state: 'password' | 'damaged' | 'unknown'
-  readonly why: string
-  /** A remedy. The caller appends the path of the store. */
-  readonly hint?: string
-}
 
 const DER_SEQUENCE_TAG = 0x30
 
@@ -68,77 +62,15 @@ function openJks(bytes: Uint8Array, password: string, skipsIntegrityCheck: boole
   })
 }
 
-const CONVERT_KEY =
-  'Encrypt the key with AES, and replace the key in a copy of the store with the output of: openssl pkcs8 -topk8 -v2 aes-256-cbc -provider legacy -provider default -in'
-
-const PASSWORD_ERROR = /decrypt|passphrase|password/i
-const PROBE_PASSWORDS = ['probe 1', 'probe 2', 'probe 3']
-
-function keyError(key: string, passphrase: string): string | undefined {
-  try {
-    createPrivateKey({ key, passphrase })
-    return undefined
-  } catch (error) {
-    return (error as Error).message
-  }
-}
-
 function openPem(text: string, password: string): OpenedStore {
   const key = [...pemBlocks(text)].find(({ name }) => name.endsWith('PRIVATE KEY'))?.pem
   if (key === undefined) return pemCertificates(text, false)
-  const error = keyError(key, password)
-  return error === undefined ? pemCertificates(text, true) : keyFailure(key, error)
-}
-
-function keyFailure(key: string, error: string): StoreFailure {
-  const cipher = legacyCipherOf(key)
-  if (cipher !== undefined) {
-    const why = `the private key is encrypted with the legacy cipher ${cipher}, which Node.js does not support`
-    return { state: 'unknown', why, hint: CONVERT_KEY }
-  }
-  // One in 256 wrong passwords gives the same error as a damaged key. A damaged key gives it for every password,
-  // so a few more passwords tell the two apart.
-  const isWrongPassword =
-    PASSWORD_ERROR.test(error) || PROBE_PASSWORDS.some((probe) => PASSWORD_ERROR.test(keyError(key, probe) ?? ''))
-  if (isWrongPassword) return { state: 'password', why: 'incorrect password for the private key' }
-  return { state: 'damaged', why: error }
-}
-
-const CERTIFICATE = /^(TRUSTED |X509 )?CERTIFICATE$/
-
-export function certificateBlocks(text: string): readonly Buffer[] {
-  return [...pemBlocks(text)].filter(({ name }) => CERTIFICATE.test(name)).map(({ pem }) => Buffer.from(pem, 'latin1'))
+  return keyFailure(key, password) ?? pemCertificates(text, true)
 }
 
 export function pemCertificates(text: string, hasKey: boolean): OpenedStore {
   const blocks = certificateBlocks(text)
   return storeOf('PEM', { chains: hasKey ? [blocks] : [], trusted: blocks, others: blocks, keyCount: Number(hasKey) })
-}
-
-const PEM_DELIMITERS = /^-----.*?-----\s*|-----END .*$/g
-
-/** Removes the blocks that a server ignores because their Base64 text has spaces. OpenSSL reads most of them. */
-export function withoutPaddedBlocks(text: string): string {
-  let remainingText = text
-  for (const { pem } of pemBlocks(text)) {
-    const body = pem.replace(PEM_DELIMITERS, '')
-    // The headers of a key with traditional encryption always contain spaces.
-    const isPadded = /[ \t]/.test(body) && !pem.includes('Proc-Type:')
-    if (isPadded) remainingText = remainingText.replace(pem, '')
-  }
-  return remainingText
-}
-
-/** Stops at the first block that has no END line. */
-function* pemBlocks(text: string): Generator<{ readonly name: string; readonly pem: string }> {
-  const begin = /-----BEGIN ([A-Z0-9 ]{1,40})-----/g
-  for (let match = begin.exec(text); match !== null; match = begin.exec(text)) {
-    const endLine = `-----END ${match[1]}-----`
-    const end = text.indexOf(endLine, begin.lastIndex)
-    if (end === -1) return
-    begin.lastIndex = end + endLine.length
-    yield { name: match[1]!, pem: text.slice(match.index, begin.lastIndex) }
-  }
 }
 
 function openPkcs12(bytes: Uint8Array, password: string): OpenedStore {

@@ -5,9 +5,10 @@ import { MAX_PORT } from '../../support/host-address.ts'
 import type { Ensemble, ServerLine } from '../ensemble.ts'
 import { type Member, memberId, settingOf } from '../member.ts'
 import { hostKind } from '../topology.ts'
+import { NO_TARGET_SETTINGS, type TargetBase } from './build-target.ts'
 import type { Address } from './connect.ts'
 import { DEFAULT_PORTS, serverOf } from './inventory.ts'
-import { clientAddresses, NO_TARGET_SETTINGS, type TargetBase, type TargetServer } from './target.ts'
+import { clientAddresses, type TargetServer } from './target.ts'
 
 /** Values that server entries lack, taken from the settings of one member. */
 export interface MemberDefaults {

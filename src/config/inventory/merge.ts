@@ -3,19 +3,12 @@
  * appended. A server is removed only on request, and comments are preserved.
  */
 
-import { Document, isMap, isScalar, isSeq, YAMLMap, YAMLSeq } from 'yaml'
-import { ZkopsError } from '../../support/errors.ts'
-import {
-  DEFAULT_PORTS,
-  type InventoryEnsemble,
-  type InventoryServer,
-  inventoryEnsemble,
-  type RawEnsemble,
-} from './inventory.ts'
+import { Document, isMap, isSeq, YAMLMap, YAMLSeq } from 'yaml'
+import { DEFAULT_PORTS, type InventoryEnsemble, type InventoryServer, type RawEnsemble } from './inventory.ts'
+import { PORT_NAMES, putServer } from './merge-server.ts'
 import type { YamlText } from './yaml.ts'
+import { aliasError, type Fields, mapAt, putFields } from './yaml-edit.ts'
 import { DEFAULT_STYLE, styleOf, textOf } from './yaml-style.ts'
-
-type Fields = Readonly<Record<string, unknown>>
 
 export interface DiscoveredEnsemble extends Pick<InventoryEnsemble, 'name' | 'zookeeper' | 'servers'> {
   /** The connect string, for servers that do not report their membership. */
@@ -35,7 +28,6 @@ export interface DiscoveredEnsemble extends Pick<InventoryEnsemble, 'name' | 'zo
   readonly serverFields?: ReadonlyMap<number, Fields>
 }
 
-const PORT_NAMES = ['quorum', 'election', 'client', 'secure', 'admin'] as const
 const HEADER_COMMENT = ' The ensembles that zkops manages. "zkops schema inventory" describes every field.'
 
 export function newInventory(discovered: DiscoveredEnsemble): string {
@@ -80,14 +72,16 @@ function renameAndRemoveServers(
   for (const [from, to] of renamed) {
     if (removed.includes(from) && entryOf(to) === undefined) entryOf(from)?.set('id', to)
   }
-  list.items = list.items.filter((item) => !removed.some((id) => entryOf(id) === item))
+  const removedEntries = new Set<unknown>(removed.map(entryOf))
+  list.items = list.items.filter((item) => !removedEntries.has(item))
   return document.toJS().ensembles[name]
 }
 
 function putEnsemble(document: Document, rawEnsemble: RawEnsemble | undefined, discovered: DiscoveredEnsemble): void {
   const path = ['ensembles', discovered.name]
-  const ensembleDefaults = rawEnsemble === undefined ? commonFields(discovered) : {}
-  if (rawEnsemble === undefined) document.setIn(path, document.createNode({}))
+  const isNew = rawEnsemble === undefined
+  const ensembleDefaults = isNew ? commonFields(discovered) : {}
+  if (isNew) document.setIn(path, document.createNode({}))
   const entry = mapAt(document, path)
   if (discovered.zookeeper !== null && rawEnsemble?.zookeeper === undefined) {
     entry.set('zookeeper', discovered.zookeeper)
@@ -101,13 +95,6 @@ function putEnsemble(document: Document, rawEnsemble: RawEnsemble | undefined, d
     putFields(document, serverEntry, discovered.serverFields?.get(server.id) ?? {})
   }
   putFields(document, entry, { ...ensembleDefaults, ...discovered.fields })
-}
-
-function putFields(document: Document, entry: YAMLMap, fields: Fields): void {
-  for (const [key, value] of Object.entries(fields)) {
-    if (value === undefined) entry.delete(key)
-    else entry.set(key, document.createNode(value, { flow: true }))
-  }
 }
 
 /** Returns the fields that all servers of a new ensemble share, so that they are written only once. */
@@ -130,88 +117,4 @@ function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports
     ...(dataDir === null ? {} : { dataDir }),
     ...(dataLogDir === null ? {} : { dataLogDir }),
   }
-}
-
-function putServer(
-  document: Document,
-  list: YAMLSeq,
-  ensemble: RawEnsemble,
-  desired: InventoryServer,
-  { exact }: DiscoveredEnsemble,
-): YAMLMap {
-  const { id, host } = desired
-  let entry = list.items.find((item): item is YAMLMap => isMap(item) && Number(item.get('id')) === id)
-  const rawServer = (ensemble.servers ?? []).find((server) => Number(server.id) === id)
-  if (rawServer !== undefined && entry === undefined) throw aliasError(`servers: ${id}`)
-
-  // The server is compared with its inherited defaults applied, so that its entry does not repeat them.
-  const current = inventoryEnsemble('', { ...ensemble, servers: [rawServer ?? { id, host }] }).servers[0]!
-  const updates = [...differences(current, desired)]
-  // `differences` skips null as unknown, but a null client port can also mean that there is none. That is assumed if
-  // the data is exact, or if the server has a TLS port and the inventory has only the default plaintext port.
-  const isClientPortKnown = exact || (desired.ports.secure !== null && current.ports.client === DEFAULT_PORTS.client)
-  if (isClientPortKnown && desired.ports.client === null && current.ports.client !== null) {
-    updates.push(['ports.client', null])
-  }
-
-  if (entry === undefined) {
-    entry = document.createNode({ id, host }, { flow: true })
-    list.add(entry)
-  }
-  for (const field of updates) putServerField(document, entry, id, field)
-  return entry
-}
-
-/** The key of a port has the form `ports.NAME`. */
-function putServerField(document: Document, entry: YAMLMap, id: number, [key, value]: Field): void {
-  const [field, port] = key.split('.') as [string, string?]
-  if (port === undefined) {
-    entry.set(field, document.createNode(value, { flow: true }))
-    return
-  }
-  const ports = entry.get(field, true)
-  if (ports === undefined) entry.set(field, document.createNode({}, { flow: true }))
-  else if (!isMap(ports)) throw aliasError(`${field} of server ${id}`)
-  entry.setIn([field, port], value ?? document.createNode(null))
-}
-
-type Field = readonly [key: string, value: unknown]
-
-/** Returns the known fields that are missing or different in the inventory. Null and undefined mean unknown. */
-function differences(current: InventoryServer, desired: InventoryServer): readonly Field[] {
-  const fields = (server: InventoryServer): readonly Field[] => {
-    const { host, clientHost, addresses, role, group, weight, ports, dataDir, dataLogDir } = server
-    return Object.entries({
-      host,
-      clientHost: clientHost === host ? null : clientHost,
-      addresses,
-      role,
-      group,
-      weight,
-      dataDir,
-      dataLogDir,
-      clientAddress: server.clientAddress,
-      config: server.config,
-      ...Object.fromEntries(PORT_NAMES.map((name) => [`ports.${name}`, ports[name]])),
-    })
-  }
-  const before = new Map(fields(current))
-  return fields(desired).filter(
-    ([key, value]) => value != null && JSON.stringify(value) !== JSON.stringify(before.get(key)),
-  )
-}
-
-function mapAt(document: Document, path: readonly string[]): YAMLMap {
-  const node = document.getIn(path, true)
-  if (isMap(node)) return node
-  // YAML parses an empty entry as null.
-  if (!isScalar(node) || node.value !== null) throw aliasError(path.join('.'))
-  document.setIn(path, document.createNode({}))
-  return document.getIn(path, true) as YAMLMap
-}
-
-function aliasError(subject: string): ZkopsError {
-  return new ZkopsError('refused.inventory-alias', `cannot update ${subject}: it is a YAML alias`, {
-    hint: 'Replace the alias with its value, or edit the entry manually.',
-  })
 }

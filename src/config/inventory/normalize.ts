@@ -3,7 +3,7 @@
 import { durationMs } from '../../support/duration.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { versionOf } from '../../support/version.ts'
-import type { FileSchema } from './schema-problems.ts'
+import type { FileSchema } from './schema-messages.ts'
 
 /** Invalid values stay as they are, so that the schema check reports them as written. */
 export function normalizeInventory(value: unknown, schema: FileSchema, field = ''): unknown {

@@ -1,70 +1,50 @@
-/* Validates an inventory with the code that Ajv generates at build time, and formats the errors for the user. */
+/* Validates an inventory with the code that Ajv generates at build time, and locates each error in the document. */
+
 import { validate } from '../../schemas/generated/validate-inventory.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
+import { describeError, type SchemaProblem } from './schema-messages.ts'
 
-const TYPE_LABELS = {
-  null: 'null',
-  boolean: 'true or false',
-  integer: 'an integer',
-  number: 'a number',
-  string: 'a string',
-  array: 'a list',
-  object: 'a mapping',
-}
-type TypeName = keyof typeof TYPE_LABELS
+type AjvError = NonNullable<typeof validate.errors>[number]
+/** Caches the position of each key, by the mapping or list that contains it. */
+type KeyPositions = Map<unknown, Map<string, number>>
 
-/** The schema keywords that are used for error messages and normalization. */
-export interface FileSchema {
-  readonly type?: TypeName | readonly TypeName[]
-  readonly enum?: readonly string[]
-  readonly pattern?: string
-  readonly minimum?: number
-  readonly maximum?: number
-  readonly properties?: Readonly<Record<string, FileSchema>>
-  readonly additionalProperties?: boolean | FileSchema
-  readonly items?: FileSchema
-  readonly examples?: readonly unknown[]
-}
-
-export interface SchemaProblem {
-  /** `unknown`: a field that the schema does not have. It has no effect, whereas the other kinds are errors. */
-  readonly kind: 'unknown' | 'missing' | 'wrong'
-  readonly path: readonly (string | number)[]
-  /** The error message, without the path. */
-  readonly message: string
-  /** The field that was probably meant. */
-  readonly suggestedField?: string | undefined
+interface LocatedProblem {
+  readonly problem: SchemaProblem
+  /** A text that sorts by position in the document. */
+  readonly order: string
 }
 
 /** Returns the problems in document order. */
 export function schemaProblems(document: unknown): readonly SchemaProblem[] {
   if (validate(document)) return []
+  const positions: KeyPositions = new Map()
+  return withoutRedundant(validate.errors!)
+    .map((error) => locateProblem(error, document, positions))
+    .sort(inDocumentOrder)
+    .map(({ problem }) => problem)
+}
 
-  const mistypedPaths = new Set(
-    validate.errors!.filter((error) => error.keyword === 'type').map((error) => error.instancePath),
-  )
-  const errors = validate.errors!.filter(({ keyword, schemaPath, instancePath }) => {
-    // propertyNames repeats the error of its subschema, and check.ts reports "servers or connect" (anyOf).
+function withoutRedundant(errors: readonly AjvError[]): AjvError[] {
+  const mistypedPaths = new Set(errors.filter((error) => error.keyword === 'type').map((error) => error.instancePath))
+  return errors.filter(({ keyword, schemaPath, instancePath }) => {
+    // propertyNames repeats the error of its subschema, and semantic-problems.ts reports "servers or connect" (anyOf).
     if (keyword === 'propertyNames' || schemaPath.includes('/anyOf')) return false
     // For a value of the wrong type, only the type error is reported.
     return keyword === 'type' || !mistypedPaths.has(instancePath)
   })
-
-  const positions = new Map<unknown, Map<string, number>>()
-  const problems = errors.map(({ keyword, instancePath, parentSchema, params, propertyName }) => {
-    // Ajv reports an invalid or unknown key at its parent mapping, so the key is appended to the path.
-    const offendingKey = propertyName ?? params.additionalProperty
-    const names =
-      offendingKey === undefined ? splitPointer(instancePath) : [...splitPointer(instancePath), offendingKey]
-    const { path, order, value } = locate(document, names, positions)
-    // If `propertyName` is set, the key itself is the invalid value.
-    const problem = describeError(keyword, parentSchema, propertyName ?? value, params.missingProperty ?? offendingKey)
-    return { order, problem: { ...problem, path } }
-  })
-  return problems.sort(inDocumentOrder).map(({ problem }) => problem)
 }
 
-function inDocumentOrder(a: { readonly order: string }, b: { readonly order: string }): number {
+function locateProblem(error: AjvError, document: unknown, positions: KeyPositions): LocatedProblem {
+  const { keyword, instancePath, parentSchema, params, propertyName } = error
+  // Ajv reports an invalid or unknown key at its parent mapping, so the key is appended to the path.
+  const offendingKey = propertyName ?? params.additionalProperty
+  const names = offendingKey === undefined ? splitPointer(instancePath) : [...splitPointer(instancePath), offendingKey]
+  const { path, order, value } = locate(document, names, positions)
+  // If `propertyName` is set, the key itself is the invalid value.
+  const problem = describeError(keyword, parentSchema, propertyName ?? value, params.missingProperty ?? offendingKey)
+  return { order, problem: { ...problem, path } }
+}
+
+function inDocumentOrder(a: LocatedProblem, b: LocatedProblem): number {
   if (a.order === b.order) return 0
   return a.order < b.order ? -1 : 1
 }
@@ -78,8 +58,8 @@ function splitPointer(pointer: string): readonly string[] {
 /** The position at each level is padded to this width, so that the joined positions sort as text. */
 const POSITION_DIGITS = 8
 
-/** Follows a path. `order` sorts by position in the document; `positions` caches the key order of each parent. */
-function locate(document: unknown, names: readonly string[], positions: Map<unknown, Map<string, number>>) {
+/** Follows the keys in `names` to a value. In the returned path, the indexes of lists are numbers. */
+function locate(document: unknown, names: readonly string[], positions: KeyPositions) {
   const path: (string | number)[] = []
   let order = ''
   let value = document
@@ -90,35 +70,4 @@ function locate(document: unknown, names: readonly string[], positions: Map<unkn
     value = (value as Record<string, unknown>)[name]
   }
   return { path, order, value }
-}
-
-/** `keyword` is the schema keyword that has failed. `field` is the name of the missing or unknown field, if any. */
-function describeError(keyword: string, schema: FileSchema, value: unknown, field = ''): Omit<SchemaProblem, 'path'> {
-  if (keyword === 'required') return { kind: 'missing', message: `${field} is missing` }
-  if (keyword !== 'additionalProperties') {
-    return { kind: 'wrong', message: wrongValueMessage(keyword, schema, formatValue(value)) }
-  }
-  const suggestion = didYouMean(field, Object.keys(schema.properties ?? {}))
-  return { kind: 'unknown', message: 'unknown field', suggestedField: suggestion }
-}
-
-function wrongValueMessage(keyword: string, schema: FileSchema, actualText: string): string {
-  const { type = [], minimum, maximum, examples } = schema
-  const types = [type].flat().map((name) => TYPE_LABELS[name])
-  if (keyword === 'type' || keyword === 'enum') {
-    return `expected ${(schema.enum ?? types).join(' or ')}, found ${actualText}`
-  }
-  if (keyword === 'minimum' || keyword === 'maximum') {
-    return `expected a number from ${minimum} to ${maximum}, found ${actualText}`
-  }
-  if (keyword === 'minItems') return 'expected at least one entry'
-  return `invalid value ${actualText}${examples === undefined ? '' : `: expected a value such as ${examples[0]}`}`
-}
-
-const MAX_SHOWN_LENGTH = 60
-
-function formatValue(value: unknown): string {
-  if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'a list' : 'a mapping'
-  const text = typeof value === 'string' ? JSON.stringify(value) : String(value)
-  return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text
 }

@@ -4,18 +4,10 @@
  */
 
 import { ZkopsError } from '../../support/errors.ts'
-import { type HostAddress, hostAddressText, isHostAddress, parseHostAddress } from '../../support/host-address.ts'
+import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { type Address, type Connect, parseConnect } from './connect.ts'
-import {
-  type ClientConfigs,
-  type CredentialOptions,
-  type Credentials,
-  credentialFlags,
-  credentialsOf,
-  type Environment,
-  type StoredCredentials,
-} from './credentials.ts'
+import type { Address } from './connect.ts'
+import { type CredentialOptions, type Credentials, credentialFlags } from './credentials.ts'
 import type { InventoryBackup, InventoryEnsemble, InventoryServer, RawEnsemble, Via } from './inventory.ts'
 
 export type { Environment, TargetAuth } from './credentials.ts'
@@ -88,84 +80,7 @@ export interface LiveOptions extends CredentialOptions, Selector {
   readonly executor?: { readonly exec: string; readonly via?: Via | undefined } | undefined
 }
 
-/** The selected source of the target. */
-export type TargetSelection =
-  | { readonly kind: 'connect'; readonly connect: Connect }
-  | { readonly kind: 'config'; readonly file: string }
-  | { readonly kind: 'host'; readonly address: HostAddress }
-  /** A null name selects the only ensemble or the default one, and without an inventory this host. */
-  | { readonly kind: 'ensemble'; readonly name: string | null }
-
 export const DEFAULT_TIMEOUT_MS = 5000
-
-/** ZKOPS_CONNECT stands for --connect, unless a flag or ZKOPS_ENSEMBLE selects the target. */
-export function withConnectVariable(options: LiveOptions, { ZKOPS_CONNECT, ZKOPS_ENSEMBLE }: Environment): LiveOptions {
-  const { inventory, ensemble, connect, config } = options
-  const hasTargetFlag = [inventory, ensemble, connect, config].some((flag) => flag !== undefined)
-  if (hasTargetFlag || ZKOPS_ENSEMBLE) return options
-  return ZKOPS_CONNECT ? { ...options, connect: ZKOPS_CONNECT } : options
-}
-
-/** Throws `usage` if more than one source is specified. */
-export function selectTargetSource(options: LiveOptions, environment: Environment): TargetSelection {
-  const { inventory, ensemble, connect, config } = options
-  const sourceFlags = Object.entries({ ensemble, connect, config })
-    .filter(([, value]) => value !== undefined)
-    .map(([name]) => `--${name}`)
-  if (sourceFlags.length > 1) {
-    throw new ZkopsError('usage', `${sourceFlags.join(' and ')} cannot be used together`, {
-      hint: 'Pass only one of --ensemble, --connect and --config.',
-    })
-  }
-  if (inventory !== undefined && (connect !== undefined || config !== undefined)) {
-    throw new ZkopsError('usage', `--inventory cannot be used with ${sourceFlags[0]}`)
-  }
-  if (isHostAddress(connect)) return { kind: 'host', address: parseHostAddress(connect!) }
-  if (connect !== undefined) return { kind: 'connect', connect: parseConnect(connect) }
-  if (config !== undefined) return { kind: 'config', file: config }
-  return { kind: 'ensemble', name: ensemble ?? (environment.ZKOPS_ENSEMBLE || null) }
-}
-
-/** A target as its source defines it, before flags are applied. */
-export interface TargetBase
-  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'flags' | 'selector' | 'clientConfig'>,
-    StoredCredentials {
-  readonly timeoutMs: number | null
-  /** Replaces `connect` if TLS is enabled. */
-  readonly secureConnect?: readonly Address[] | undefined
-}
-
-export const NO_TARGET_SETTINGS = { auth: null, tls: null, timeoutMs: null, thresholds: {}, zookeeper: null } as const
-
-export function baseOfConnect({ addresses, chroot }: Connect): TargetBase {
-  return { ensemble: null, source: { kind: 'connect' }, servers: [], connect: addresses, chroot, ...NO_TARGET_SETTINGS }
-}
-
-export function baseOfEnsemble(file: string, ensemble: InventoryEnsemble): TargetBase {
-  const { name, servers, connect, auth, tls, timeoutMs, thresholds, zookeeper } = ensemble
-  const parsedConnect = connect === null ? undefined : parseConnect(connect)
-  // `exec` is defined per member, so a relayed session cannot use the address of a service in front of the members.
-  const usesMembers = parsedConnect === undefined || servers.some(({ via }) => via === 'exec')
-  const addresses = usesMembers ? clientAddresses(servers, tls !== null) : parsedConnect.addresses
-  const tlsAddresses = usesMembers ? clientAddresses(servers, true) : []
-  return {
-    ensemble: name,
-    source: { kind: 'inventory', file },
-    servers,
-    connect: addresses,
-    chroot: parsedConnect?.chroot ?? null,
-    auth,
-    tls,
-    timeoutMs,
-    thresholds,
-    jaas: ensemble.jaas,
-    clientConfig: ensemble.clientConfig,
-    admin: ensemble.admin,
-    secureConnect: tlsAddresses.length > 0 ? tlsAddresses : undefined,
-    zookeeper,
-    ...(ensemble.backup === undefined ? {} : { backup: ensemble.backup }),
-  }
-}
 
 /** Returns the plaintext or the TLS client addresses. */
 export function clientAddresses(servers: readonly InventoryServer[], usesTls: boolean): readonly Address[] {
@@ -175,66 +90,12 @@ export function clientAddresses(servers: readonly InventoryServer[], usesTls: bo
   })
 }
 
-/** Applies flags and environment variables to the base. Throws `usage` for an incomplete set of flags. */
-export function withOptions(
-  base: TargetBase,
-  options: LiveOptions,
-  environment: Environment,
-  configs: ClientConfigs = {},
-): Target {
-  // These four fields are inputs only, and must not be copied to the target as they are.
-  const { jaas, clientConfig, admin, secureConnect, ...baseFields } = base
-  const credentials = credentialsOf({ ...baseFields, jaas, clientConfig, admin }, options, environment, configs)
-  const usesTls = credentials.tls !== null
-  const connect = usesTls ? (secureConnect ?? base.connect) : base.connect
-  if (connect.length === 0) throw noClientPort(base, usesTls)
-  const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
-  // Printed commands name the ensemble even if it was selected by default or by ZKOPS_ENSEMBLE.
-  const selector = selectorOf({ ...options, ensemble: base.source.kind === 'inventory' ? base.ensemble! : undefined })
-  const flags = targetFlags({ ...options, ...selector })
-  const target = {
-    ...baseFields,
-    connect,
-    timeoutMs,
-    flags,
-    selector,
-    clientConfig: options.clientConfig ?? clientConfig,
-    ...credentials,
-  }
-  return options.executor ? { ...target, executor: options.executor } : target
-}
-
-function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {
-  const missingPortError = (port: string, hint: string): ZkopsError =>
-    new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
-  if (usesTls) {
-    return missingPortError(
-      'TLS client port',
-      'Specify the servers with --connect host:port, or set ports.secure in the inventory. If only the AdminServer uses TLS, pass --admin-tls-ca or set admin.tls instead.',
-    )
-  }
-  if (base.secureConnect?.length) {
-    return missingPortError(
-      'plaintext client port',
-      'The servers accept only TLS: pass --client-config, or --tls-ca with --tls-cert and --tls-key.',
-    )
-  }
-  return missingPortError(
-    'client port',
-    'Specify the servers with --connect host:port, or set ports.client or ports.secure in the inventory.',
-  )
-}
-
 export function targetFlags(options: LiveOptions): string {
   const { inventory, ensemble, connect, config } = options
   const values = Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(options) })
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${quoted(value)}`))
     .join('')
   return options.sudo ? `${values} --sudo` : values
-}
-
-function nameOf({ ensemble, source }: TargetBase): string {
-  return ensemble ?? (source.kind === 'config' ? source.file : 'the ensemble')
 }
 
 /** The server that --member selects. Throws `usage` if the target has none with this id. */

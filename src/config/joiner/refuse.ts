@@ -1,26 +1,16 @@
-/* Checks whether a requested joiner must be refused. */
+/* Checks whether new members (joiners) can join safely. The first check that fails gives the refusal. */
 
 import { type Refusal, refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { canonicalServer, readEnsemble, type ServerLine } from '../ensemble.ts'
-import { normalizeSettingValue } from '../keys/meaning.ts'
-import { effectiveOf, type Member, memberId } from '../member.ts'
+import { readEnsemble, type ServerLine } from '../ensemble.ts'
+import type { Member } from '../member.ts'
 import type { Release } from '../release.ts'
-import { RULES } from '../rules/index.ts'
-import { findMismatches } from '../rules/mismatches.ts'
-import { NO_FACTS } from '../rules/rule.ts'
-import { CRITICAL_KEYS, SHARED_KEYS } from '../rules/shared-keys.ts'
 import { unreachableLoopback } from '../topology.ts'
 import { wildcardEntries } from '../wildcard-hosts.ts'
 import type { Joiner } from './addresses.ts'
-import type { JoinerInputs } from './joiner.ts'
-
-/** A setting that a running member reports. */
-export interface LiveSetting {
-  readonly member: string
-  readonly key: string
-  readonly value: string
-}
+import { type LiveSetting, liveDiffersRefusal, membersDisagreeRefusal } from './ambiguous-settings.ts'
+import { addressTakenRefusal, idTakenRefusal, sharedDirectoriesRefusal } from './collisions.ts'
+import type { JoinerInputs } from './inputs.ts'
 
 export function refuseJoiners(
   inputs: JoinerInputs,
@@ -32,17 +22,15 @@ export function refuseJoiners(
   const { joiners, release } = inputs
   if (currentServers.length === 0) return standaloneRefusal(inputs.base)
 
+  // An id that appears only in a file has been used before.
+  const idHolders = [...currentServers, ...inputs.base.ensemble.servers.values()]
+  const futureServers = [...currentServers, ...joiners.map(({ line }) => line)]
   const joinersNeedingGroup = groups.size > 0 ? joiners : []
   return (
     oldReleaseRefusal(release) ??
     wildcardHostRefusal(inputs) ??
-    // An id that appears only in a file has been used before.
-    firstRefusal(joiners, (joiner) =>
-      idTakenRefusal(joiner, [...currentServers, ...inputs.base.ensemble.servers.values()]),
-    ) ??
-    firstRefusal(joiners, (joiner) =>
-      addressTakenRefusal(joiner, [...currentServers, ...joiners.map(({ line }) => line)]),
-    ) ??
+    firstRefusal(joiners, (joiner) => idTakenRefusal(joiner, idHolders)) ??
+    firstRefusal(joiners, (joiner) => addressTakenRefusal(joiner, futureServers)) ??
     loopbackHostRefusal(currentServers, joiners) ??
     twoParticipantsRefusal(joiners) ??
     firstRefusal(joinersNeedingGroup, ungroupedVoterRefusal) ??
@@ -87,34 +75,6 @@ function oldReleaseRefusal({ minor, name }: Release): Refusal | undefined {
   return refusal('no-reconfig', reason)
 }
 
-function idTakenRefusal({ id, value }: Joiner, currentServers: readonly ServerLine[]): Refusal | undefined {
-  const holder = currentServers.find((server) => server.id === id)
-  if (holder === undefined) return undefined
-  const line = `server.${id}=${holder.setting.value}`
-  const reason = `the id ${id} is already in use: ${line}. Adding it would silently replace that member; choose an id that was never used.`
-  return refusal('id-taken', reason, { present: line, joining: `server.${id}=${value}` })
-}
-
-function addressTakenRefusal({ id, line, value }: Joiner, others: readonly ServerLine[]): Refusal | undefined {
-  const endpointsOf = (server: ServerLine) =>
-    server.addresses.flatMap(({ host, quorumPort, electionPort }) =>
-      [quorumPort, electionPort].map((port) => `${host.toLowerCase()}:${port}`),
-    )
-  const ownEndpoints = new Set(endpointsOf(line))
-  for (const other of others) {
-    const sharedEndpoint =
-      other.id === id ? undefined : endpointsOf(other).find((endpoint) => ownEndpoints.has(endpoint))
-    if (sharedEndpoint === undefined) continue
-    const counterexample = { present: `server.${other.id}=${other.setting.value}`, joining: `server.${id}=${value}` }
-    return refusal(
-      'address-taken',
-      `server.${id} and server.${other.id} would both use ${sharedEndpoint}`,
-      counterexample,
-    )
-  }
-  return undefined
-}
-
 function twoParticipantsRefusal(joiners: readonly Joiner[]): Refusal | undefined {
   const voters = joiners.filter(({ line }) => line.role === 'participant')
   if (joiners.length < 2 || voters.length === 0) return undefined
@@ -130,53 +90,4 @@ function ungroupedVoterRefusal({ id, line }: Joiner): Refusal | undefined {
   if (line.role === 'observer') return undefined
   const reason = `the ensemble uses groups, and servers reject a voter without a group: join server.${id} as an observer, then set its role and group in one non-incremental reconfiguration`
   return refusal('groups', reason)
-}
-
-/** If the members disagree on a shared setting, there is no value to copy. */
-function membersDisagreeRefusal(members: readonly Member[], release: Release): Refusal | undefined {
-  const context = { release, exactRelease: false, members, verdicts: new Map(), facts: NO_FACTS }
-  const issues = [...CRITICAL_KEYS, ...SHARED_KEYS].flatMap((key) => findMismatches(members, key, release))
-  issues.push(...RULES.find(({ code }) => code === 'config.server-lists-differ')!.check(context))
-  if (issues.length === 0) return undefined
-  const differences = issues.map(({ member, message }) => `${member.file}: ${message}`)
-  const reason = `the members' files disagree on shared settings, so the settings for the new member are ambiguous: ${differences[0]}`
-  return refusal('members-differ', reason, { differences })
-}
-
-function liveDiffersRefusal(base: Member, liveSettings: readonly LiveSetting[], release: Release): Refusal | undefined {
-  const differences = liveSettings.flatMap(({ member, key, value }) => {
-    const fileValue = effectiveOf(base, key, release)
-    const isSame = fileValue === null || normalizeSettingValue(key, fileValue) === normalizeSettingValue(key, value)
-    return isSame ? [] : [{ member, key, running: value, file: fileValue }]
-  })
-  const [first] = differences
-  if (first === undefined) return undefined
-  const reason = `${base.file} differs from the running configuration: ${first.key} is ${first.running} on ${first.member} and ${first.file} in the file`
-  return refusal('static-differs', reason, { differences })
-}
-
-/** Two servers on the same host must not share a directory. */
-function sharedDirectoriesRefusal(
-  { id, line }: Joiner,
-  inputs: JoinerInputs,
-  currentServers: readonly ServerLine[],
-): Refusal | undefined {
-  const { base, paths, joiners } = inputs
-  const hosts = new Set(line.addresses.map(({ host }) => host.toLowerCase()))
-  const isOnSameHost = (other: ServerLine) =>
-    other.id !== id && other.addresses.some(({ host }) => hosts.has(host.toLowerCase()))
-  const neighbour = [...currentServers, ...joiners.map((joiner) => joiner.line)].find(isOnSameHost)
-  if (neighbour === undefined) return undefined
-  const isNeighbourJoining = joiners.some((joiner) => joiner.id === neighbour.id)
-  // Without --data-dir, a joiner copies the directories of the base member. Those of other members are unknown, and are
-  // assumed to differ. Two joiners always get the same ones.
-  const baseId = memberId(base)
-  const isOtherThanBase = baseId !== null && baseId !== neighbour.id
-  const hasOwnDirectory = paths.dataDir !== undefined || isOtherThanBase
-  if (!isNeighbourJoining && hasOwnDirectory) return undefined
-
-  const reason = `server.${id} and server.${neighbour.id} are on the same host and would share dataDir`
-  return refusal('shared-directory', `${reason}: pass --data-dir and --log-dir for the new member`, {
-    present: `server.${neighbour.id}=${canonicalServer(neighbour)}`,
-  })
 }

@@ -2,9 +2,10 @@
 
 import type { Finding } from '../../support/finding.ts'
 import { finding } from './findings.ts'
-import { heapSize, memberFacts, mib } from './sizing.ts'
+import type { MemberPaths, ValueInputs } from './generated-value.ts'
+import { heapSize, memberFacts } from './memory.ts'
+import { mib } from './sizing.ts'
 import { isLogDeviceSmall, logSpaceOf, SPACE_HEADROOM, type SpaceInputs } from './space.ts'
-import type { MemberPaths, ValueInputs } from './values.ts'
 
 /** Round-trip times up to this are negligible. */
 const NEGLIGIBLE_ROUND_TRIP_MS = 10

@@ -4,9 +4,9 @@
  */
 
 import { ZkopsError } from '../../support/errors.ts'
-import { isRecord } from '../../support/is-record.ts'
 import type { Int } from '../../support/json-types.ts'
 import { sizeBytes } from '../../support/size.ts'
+import { profileProblem, REQUIRED_FIELDS } from './check-fields.ts'
 
 export interface SettingWithReason {
   readonly value: string
@@ -64,99 +64,9 @@ interface ProfileFile extends Pick<Profile, VerbatimField> {
   readonly settings: Readonly<Record<string, { readonly value: unknown; readonly why: string } | null>>
 }
 
-/** Returns what is wrong with a value, or undefined if it is valid. */
-type Check = (value: unknown) => string | undefined
-
-const MAX_HEAP_SHARE = 0.75
-const MIN_SIZE_BYTES = 2 ** 20
-
-const checkText: Check = (value) =>
-  typeof value === 'string' && /^[^\n\r]+$/.test(value) ? undefined : 'expected one line of text'
-const checkInteger: Check = (value) =>
-  Number.isSafeInteger(value) && Number(value) > 0 ? undefined : 'expected a positive integer'
-const checkShare: Check = (value) =>
-  typeof value === 'number' && value > 0 && value <= MAX_HEAP_SHARE
-    ? undefined
-    : `expected a number above 0, at most ${MAX_HEAP_SHARE}`
-const checkBoolean: Check = (value) => (typeof value === 'boolean' ? undefined : 'expected true or false')
-const checkSize: Check = (value) =>
-  typeof value === 'string' && (sizeBytes(value) ?? 0) >= MIN_SIZE_BYTES ? undefined : 'expected a size such as 4GiB'
-const orNull =
-  (check: Check): Check =>
-  (value) => {
-    const problem = value === null ? undefined : check(value)
-    return problem === undefined ? undefined : `${problem}, or null`
-  }
-const oneOf =
-  (...words: readonly string[]): Check =>
-  (value) =>
-    words.includes(value as string) ? undefined : `expected one of ${words.join(', ')}`
-const checkScalar: Check = (value) => (['number', 'boolean'].includes(typeof value) ? undefined : checkText(value))
-
-const HEAP_FIELDS: Readonly<Record<string, Check>> = { share: checkShare, most: checkSize, start: orNull(checkSize) }
-const SETTING_FIELDS: Readonly<Record<string, Check>> = { value: checkScalar, why: checkText }
-const ACCEPTS_FIELDS: Readonly<Record<string, Check>> = { code: checkText, why: checkText }
-const FIELDS: Readonly<Record<string, Check>> = {
-  extends: checkText,
-  summary: checkText,
-  members: checkText,
-  cores: checkInteger,
-  ram: checkSize,
-  heap: (value) => fieldProblem(value, HEAP_FIELDS, []),
-  directMemory: orNull(checkSize),
-  pauseMs: checkInteger,
-  preTouch: checkBoolean,
-  logDevice: oneOf('ssd', 'nvme', 'any', 'none'),
-  openFiles: checkInteger,
-  dataSpace: checkSize,
-  logSpace: checkSize,
-  initLimitAtLeast: checkInteger,
-  settings: checkSettings,
-  accepts: checkAccepts,
-}
-const REQUIRED_FIELDS = Object.keys(FIELDS).filter((field) => field !== 'extends')
-
-function checkSettings(settings: unknown): string | undefined {
-  if (!isRecord(settings)) return 'expected a mapping of zoo.cfg keys'
-  // Null removes an inherited setting.
-  const keptSettings = Object.entries(settings).filter(([, setting]) => setting !== null)
-  return firstProblem(
-    keptSettings.map(([key, setting]) => [key, fieldProblem(setting, SETTING_FIELDS, ['value', 'why'])]),
-  )
-}
-
-function checkAccepts(accepts: unknown): string | undefined {
-  if (!Array.isArray(accepts)) return 'expected a list'
-  return firstProblem(accepts.map((entry, i) => [String(i), fieldProblem(entry, ACCEPTS_FIELDS, ['code', 'why'])]))
-}
-
-function firstProblem(results: readonly (readonly [string, string | undefined])[]): string | undefined {
-  for (const [field, problem] of results) {
-    if (problem !== undefined) return `${field}: ${problem}`
-  }
-  return undefined
-}
-
-function fieldProblem(
-  value: unknown,
-  fields: Readonly<Record<string, Check>>,
-  required: readonly string[],
-): string | undefined {
-  if (!isRecord(value)) return `expected fields ${Object.keys(fields).join(', ')}`
-  const missingField = required.find((field) => !Object.hasOwn(value, field))
-  if (missingField !== undefined) return `the field ${missingField} is missing`
-  return firstProblem(
-    Object.entries(value).map(([field, fieldValue]) => {
-      const check = Object.hasOwn(fields, field) ? fields[field] : undefined
-      if (check === undefined) return [field, `unknown field (expected ${Object.keys(fields).join(', ')})`]
-      return [field, check(fieldValue)]
-    }),
-  )
-}
-
 /** Throws `input.malformed` with the name of the invalid field. */
 export function checkProfilePart(raw: unknown, file: string): ProfilePart {
-  const problem = fieldProblem(raw, FIELDS, [])
+  const problem = profileProblem(raw)
   if (problem === undefined) return raw as ProfilePart
   throw new ZkopsError('input.malformed', `invalid profile ${file}: ${problem}`, {
     file,

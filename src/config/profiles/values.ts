@@ -1,48 +1,22 @@
 /* The settings of a generated member, each with its reason, in file order. */
 
 import { ZkopsError } from '../../support/errors.ts'
-import { isReadBy, keySpec } from '../keys/table.ts'
+import { keySpec } from '../keys/table.ts'
 import { PROMETHEUS_PROVIDER } from '../prometheus.ts'
-import type { Release } from '../release.ts'
-import type { LogDevice } from './facts.ts'
+import { dataDirReason, logDirReason } from './directory-reasons.ts'
+import { type GeneratedValue, isSupportedBy, type MemberPaths, type ValueInputs } from './generated-value.ts'
+import { jvmValues } from './jvm-values.ts'
 import type { NewMember } from './members.ts'
+import { heapSize, memberFacts } from './memory.ts'
 import {
   connectionLimit,
-  directMemory,
   heapBoundLimit,
-  heapSize,
   initLimit,
   LONG_INIT_LIMIT_TICKS,
-  MIB,
-  memberFacts,
-  mib,
   type SizedValue,
   snapCount,
   syncLimit,
 } from './sizing.ts'
-import { dataSpaceOf, logSpaceReason, type SpaceInputs } from './space.ts'
-
-export interface GeneratedValue {
-  /** A key of zoo.cfg or of the dynamic file, or the text of a JVM flag before its value. */
-  readonly key: string
-  readonly value: string
-  readonly place: 'zoo.cfg' | 'dynamic' | 'java.env'
-  readonly why: string
-}
-
-export interface MemberPaths {
-  readonly confDir: string
-  readonly dataDir: string
-  /** Null if the logs are in dataDir. */
-  readonly logDir: string | null
-}
-
-export interface ValueInputs extends SpaceInputs {
-  readonly release: Release
-  readonly members: readonly NewMember[]
-  /** Enables the Prometheus metrics provider. */
-  readonly metrics: boolean
-}
 
 const DEFAULT_TICK_MS = 3000
 /** The defaults of the limits that have to be lowered for a small heap. */
@@ -74,12 +48,15 @@ export function valuesFor(
   const distinctValues = values.filter(({ key }, i) => values.findIndex((first) => first.key === key) === i)
   const supportedValues = distinctValues.filter(({ key, place }) => place !== 'zoo.cfg' || isSupportedBy(release, key))
 
+  return withOverrides(supportedValues, set)
+}
+
+/** Applies --set. An override takes the position of the value that it replaces, and a new key is appended. */
+function withOverrides(values: readonly GeneratedValue[], set: ValueInputs['set']): readonly GeneratedValue[] {
   const overrides = [...set].map(([key, value]) => ({ ...targetOfKey(key), value, why: 'Set by --set.' }))
-  const addedValues = overrides.filter(({ key }) => !supportedValues.some((generated) => generated.key === key))
-  return [
-    ...supportedValues.map((generated) => overrides.find(({ key }) => key === generated.key) ?? generated),
-    ...addedValues,
-  ]
+  const addedValues = overrides.filter(({ key }) => !values.some((generated) => generated.key === key))
+  const replacedValues = values.map((generated) => overrides.find(({ key }) => key === generated.key) ?? generated)
+  return [...replacedValues, ...addedValues]
 }
 
 /** Selects the file for a key that the profile or the user sets. */
@@ -88,11 +65,6 @@ export function targetOfKey(key: string): Pick<GeneratedValue, 'key' | 'place'> 
   if (FLAGS_ONLY.includes(key)) return { key: `-Dzookeeper.${key}=`, place: 'java.env' }
   const isFlag = keySpec(key)?.place === 'flag' || key.startsWith('zookeeper.')
   return isFlag ? { key: `-D${key}=`, place: 'java.env' } : { key, place: 'zoo.cfg' }
-}
-
-function isSupportedBy(release: Release, key: string): boolean {
-  const spec = keySpec(key)
-  return spec === undefined || isReadBy(spec, release)
 }
 
 function* fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs): Generator<GeneratedValue> {
@@ -175,54 +147,6 @@ function* memberValues(member: NewMember, paths: MemberPaths, inputs: ValueInput
   for (const server of members) yield setting(`server.${server.id}`, server.value.split(';', 1)[0]!, why(server))
 }
 
-function* jvmValues(member: NewMember, { profile, release, members, facts }: ValueInputs): Generator<GeneratedValue> {
-  const heap = heapSize(profile, facts)
-  const directBytes = directMemory(profile, facts)
-  const suffix = member.onHost === null ? '' : `-${member.id}`
-  const startReason =
-    heap.startBytes < heap.value ? 'A small initial heap, to save memory.' : 'The full heap at startup.'
-  yield flag('-Xms', size(heap.startBytes), startReason)
-  yield flag('-Xmx', size(heap.value), `Heap: ${heap.why}.`)
-  if (directBytes !== null) {
-    yield flag('-XX:MaxDirectMemorySize=', size(directBytes), 'Off-heap memory for connection buffers.')
-  }
-
-  yield flag('-XX:+UseG1GC', '', 'Keeps pauses short with a full heap; the default since Java 9.')
-  yield flag(
-    '-XX:MaxGCPauseMillis=',
-    String(profile.pauseMs),
-    'A pause must stay far below syncLimit and session timeouts.',
-  )
-  if (profile.preTouch) {
-    yield flag('-XX:+AlwaysPreTouch', '', 'Exposes a memory shortage at startup instead of under load.')
-  }
-  yield flag('-XX:+PerfDisableSharedMem', '', 'The JVM does not stall on its statistics file when the disk is busy.')
-  yield flag(
-    '-Xloggc:',
-    `$ZOO_LOG_DIR/gc${suffix}.log`,
-    'The GC log, in the form that Java 8 and later versions accept.',
-  )
-  yield flag(
-    '-XX:HeapDumpPath=',
-    `$ZOO_LOG_DIR/heap${suffix}.hprof`,
-    'The dump after an OutOfMemoryError. With a fixed name, repeated crashes cannot fill the disk.',
-  )
-
-  if (isSupportedBy(release, 'db.autocreate')) {
-    yield flag(
-      '-Dzookeeper.db.autocreate=',
-      'false',
-      'A member that lost its data does not vote until it has resynced. The initialize file allows the first start.',
-    )
-  }
-  if (isSupportedBy(release, 'datadir.autocreate')) {
-    yield flag('-Dzookeeper.datadir.autocreate=', 'false', 'Prevents an empty start if the disk is missing.')
-  }
-  if (release.minor > 5 && members.some(({ line }) => line.addresses.length > 1)) {
-    yield flag('-Dzookeeper.multiAddress.enabled=', 'true', 'Members have multiple addresses; this needs a flag.')
-  }
-}
-
 /** The bind address is set explicitly, because the metrics endpoint has no authentication. */
 function metricsValues(member: NewMember): readonly GeneratedValue[] {
   return [
@@ -233,32 +157,6 @@ function metricsValues(member: NewMember): readonly GeneratedValue[] {
   ]
 }
 
-function dataDirReason(inputs: ValueInputs): string {
-  const bytes = dataSpaceOf(inputs)
-  const space = bytes === undefined ? '' : ` Snapshots use up to ${mib(bytes)} between purges: provide twice that.`
-  return `Directory for snapshots and myid.${space}`
-}
-
-const RECOMMENDED_DEVICES = { ssd: 'a dedicated SSD', nvme: 'a dedicated NVMe' } as const
-const DEVICE_NAMES: Readonly<Record<LogDevice, string>> = {
-  ssd: 'an SSD',
-  nvme: 'an NVMe',
-  hdd: 'a spinning disk, so every write is slow',
-  shared: 'a shared device, so writes compete with other I/O',
-  network: 'a network disk, so every write waits for the network',
-}
-
-function logDirReason(inputs: ValueInputs): string {
-  const rule = 'Directory for transaction logs; every write waits for an fsync here'
-  return `${rule}${logDeviceNote(inputs)}. ${logSpaceReason(inputs)}`
-}
-
-function logDeviceNote({ facts, profile }: ValueInputs): string {
-  if (facts.logDevice !== null) return `. The directory is on ${DEVICE_NAMES[facts.logDevice]}`
-  if (profile.logDevice === 'any' || profile.logDevice === 'none') return ''
-  return `. The directory should be on ${RECOMMENDED_DEVICES[profile.logDevice]} (not checked)`
-}
-
 function setting(key: string, value: string, why: string): GeneratedValue {
   return { key, value, place: 'zoo.cfg', why }
 }
@@ -267,12 +165,4 @@ function sizedSetting(key: string, sizedValue: SizedValue | undefined): readonly
   if (sizedValue === undefined) return []
   const sentence = `${sizedValue.why[0]!.toUpperCase()}${sizedValue.why.slice(1)}.`
   return [setting(key, String(sizedValue.value), sentence)]
-}
-
-function flag(key: string, value: string, why: string): GeneratedValue {
-  return { key, value, place: 'java.env', why }
-}
-
-function size(bytes: number): string {
-  return `${Math.floor(bytes / MIB)}m`
 }

@@ -2,7 +2,8 @@
 
 import { isFlagKnown, type JvmEnv, LAUNCHER_HEAP_MIB } from '../jvm-env.ts'
 import { isNetty } from '../member.ts'
-import { jvmOverhead, MAX_HEAP_SHARE, MIB } from '../profiles/sizing.ts'
+import { jvmOverhead, MAX_HEAP_SHARE } from '../profiles/memory.ts'
+import { MIB } from '../profiles/sizing.ts'
 import type { Release } from '../release.ts'
 import { flagRemedy } from './flag-remedy.ts'
 import { filesRule, type MemberIssue, memberRule, type Rule } from './rule.ts'

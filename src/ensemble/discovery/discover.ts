@@ -1,5 +1,6 @@
+import { baseOfConnect, type TargetBase } from '../../config/inventory/build-target.ts'
 import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
-import { baseOfConnect, DEFAULT_TIMEOUT_MS, type LiveOptions, type TargetBase } from '../../config/inventory/target.ts'
+import { DEFAULT_TIMEOUT_MS, type LiveOptions } from '../../config/inventory/target.ts'
 import { reportChosenTarget } from '../../support/chosen-target.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'

@@ -1,7 +1,7 @@
 /* Turns a discovery into an entry of an inventory, so that no command needs a second code path. */
 import { hostname } from 'node:os'
+import { baseOfEnsemble, type TargetBase } from '../../config/inventory/build-target.ts'
 import { inventoryEnsemble, type RawEnsemble, type RawServer } from '../../config/inventory/inventory.ts'
-import { baseOfEnsemble, type TargetBase } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import type { Discovery, FoundMember, Way } from './model.ts'

@@ -3,8 +3,8 @@
  */
 
 import { dirname, join, resolve } from 'node:path'
+import type { TargetBase } from '../../config/inventory/build-target.ts'
 import type { InventoryAdmin } from '../../config/inventory/inventory.ts'
-import type { TargetBase } from '../../config/inventory/target.ts'
 
 /** Relative paths in an inventory are resolved against its directory. */
 export function withPaths(base: TargetBase, file: string, home: string): TargetBase {

@@ -1,7 +1,8 @@
 /* Loads the Java client properties files of a target: one for the client port, and one for the AdminServer. */
 
+import type { TargetBase } from '../../config/inventory/build-target.ts'
 import type { ClientConfigs } from '../../config/inventory/credentials.ts'
-import type { LiveOptions, TargetBase } from '../../config/inventory/target.ts'
+import type { LiveOptions } from '../../config/inventory/target.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
 

@@ -4,13 +4,9 @@
  * credentials.
  */
 
-import {
-  baseOfConnect,
-  baseOfEnsemble,
-  type LiveOptions,
-  selectTargetSource,
-  type TargetBase,
-} from '../../config/inventory/target.ts'
+import { baseOfConnect, baseOfEnsemble, type TargetBase } from '../../config/inventory/build-target.ts'
+import { selectTargetSource } from '../../config/inventory/select-source.ts'
+import type { LiveOptions } from '../../config/inventory/target.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { withPaths } from './absolute-paths.ts'

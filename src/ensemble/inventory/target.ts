@@ -8,16 +8,10 @@
  * 3. Flags take precedence over the environment, and the environment over the inventory.
  */
 
+import { baseOfConnect, type TargetBase, withOptions } from '../../config/inventory/build-target.ts'
 import { credentialsOf } from '../../config/inventory/credentials.ts'
-import {
-  baseOfConnect,
-  type Environment,
-  type LiveOptions,
-  type Target,
-  type TargetBase,
-  withConnectVariable,
-  withOptions,
-} from '../../config/inventory/target.ts'
+import { withConnectVariable } from '../../config/inventory/select-source.ts'
+import type { Environment, LiveOptions, Target } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { clientSettings } from '../../net/client/settings.ts'
 import { allowScriptTime } from '../../net/remote/time-limit.ts'

@@ -1,7 +1,8 @@
 /* Reads and judges a member's key stores and trust stores. Private keys stay on the member's host. */
 import { isAbsolute } from 'node:path'
 import { examineStore, readLocalStore, unread } from '../../config/files/member-store.ts'
-import { certificateBlocks, pemCertificates, storeOf, withoutPaddedBlocks } from '../../config/files/open-store.ts'
+import { pemCertificates, storeOf } from '../../config/files/open-store.ts'
+import { certificateBlocks, withoutPaddedBlocks } from '../../config/files/pem-blocks.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import {

@@ -14,8 +14,8 @@ import {
   withMembersPorts,
 } from '../../config/joiner/addresses.ts'
 import type { Member, Setting } from '../../config/member.ts'
+import type { MemberPaths } from '../../config/profiles/generated-value.ts'
 import { memberLine, type NewMember, newMembers } from '../../config/profiles/members.ts'
-import type { MemberPaths } from '../../config/profiles/values.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { inventoryMembers } from '../config/generate/from-inventory.ts'

@@ -3,7 +3,7 @@
 import { dirname } from 'node:path'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import type { Member } from '../../../config/member.ts'
-import type { GeneratedValue, MemberPaths } from '../../../config/profiles/values.ts'
+import type { GeneratedValue, MemberPaths } from '../../../config/profiles/generated-value.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { attemptUnless, nullOnFailure, ZkopsError } from '../../../support/errors.ts'
 import type { GenerateOptions } from './generate.ts'

@@ -1,6 +1,6 @@
 /* Generated members without a plaintext client port: which they are, and whether clients and jobs reach them. */
 
-import type { TargetBase } from '../../../config/inventory/target.ts'
+import type { TargetBase } from '../../../config/inventory/build-target.ts'
 import { completeJoiner, isTlsOnly } from '../../../config/joiner/addresses.ts'
 import type { Member } from '../../../config/member.ts'
 import { type MemberSpec, withoutPlainPort } from '../../../config/profiles/members.ts'

@@ -2,8 +2,8 @@
 
 import { formatEntry } from '../../../config/java/properties.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
+import type { GeneratedValue, MemberPaths } from '../../../config/profiles/generated-value.ts'
 import type { NewMember } from '../../../config/profiles/members.ts'
-import type { GeneratedValue, MemberPaths } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import {

@@ -1,8 +1,8 @@
 /* Converts the servers of an inventory ensemble to the input of config generate. */
 import { basename, dirname } from 'node:path'
+import { baseOfEnsemble, type TargetBase } from '../../../config/inventory/build-target.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { clientBindHost, serverLineOf } from '../../../config/inventory/server-line.ts'
-import { baseOfEnsemble, type TargetBase } from '../../../config/inventory/target.ts'
 import type { MemberSpec } from '../../../config/profiles/members.ts'
 import { withPaths } from '../../../ensemble/inventory/absolute-paths.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'

@@ -1,9 +1,11 @@
 /* Validates the options of config generate. Every function throws `usage`. */
 import type { SizingFacts } from '../../../config/profiles/facts.ts'
+import type { MemberPaths } from '../../../config/profiles/generated-value.ts'
 import type { NewMember } from '../../../config/profiles/members.ts'
+import { MIN_RAM } from '../../../config/profiles/memory.ts'
 import type { Profile } from '../../../config/profiles/profile.ts'
-import { MIB, MIN_RAM } from '../../../config/profiles/sizing.ts'
-import { type MemberPaths, targetOfKey } from '../../../config/profiles/values.ts'
+import { MIB } from '../../../config/profiles/sizing.ts'
+import { targetOfKey } from '../../../config/profiles/values.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 
 const RESOURCE_NAME = /^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/

@@ -2,8 +2,8 @@
 
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'
+import type { MemberPaths, ValueInputs } from '../../../config/profiles/generated-value.ts'
 import { newMembers, parseServerFlags } from '../../../config/profiles/members.ts'
-import type { MemberPaths, ValueInputs } from '../../../config/profiles/values.ts'
 import { releaseFor } from '../lint.ts'
 import { withClientPorts } from './client-ports.ts'
 import { detectDedicated, detectedFacts } from './detect.ts'

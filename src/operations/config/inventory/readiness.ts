@@ -1,6 +1,7 @@
 /* Collects what readiness is judged by, from the client ports and the hosts of an ensemble. It changes nothing. */
 
-import type { TargetBase, TargetServer } from '../../../config/inventory/target.ts'
+import type { TargetBase } from '../../../config/inventory/build-target.ts'
+import type { TargetServer } from '../../../config/inventory/target.ts'
 import { type LiveOptions, type Target, targetOf } from '../../../ensemble/inventory/target.ts'
 import { type ActionMember, memberActions } from '../../../ensemble/member-actions.ts'
 import { observeFound } from '../../../ensemble/observe-target.ts'

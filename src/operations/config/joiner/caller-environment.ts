@@ -5,7 +5,7 @@
  */
 
 import { posix } from 'node:path'
-import type { JoinerFile } from '../../../config/joiner/joiner.ts'
+import type { JoinerFile } from '../../../config/joiner/inputs.ts'
 import { flagAssignment, flagFileName, type JvmEnv } from '../../../config/jvm-env.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
 import { escapeInQuotes, quoted } from '../../../support/shell-words.ts'

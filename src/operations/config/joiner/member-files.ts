@@ -12,7 +12,7 @@ import {
   type JoinerFile,
   type JoinerInputs,
   type JoinerPaths,
-} from '../../../config/joiner/joiner.ts'
+} from '../../../config/joiner/inputs.ts'
 import { flagFileName, type JvmEnv, propertyValues } from '../../../config/jvm-env.ts'
 import type { Member } from '../../../config/member.ts'
 import { verdictInMemory } from '../../../config/verdict/memory-view.ts'

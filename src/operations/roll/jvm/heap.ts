@@ -1,7 +1,7 @@
 /* Decides whether a new heap size fits in the memory of a member's host, and is large enough for the data tree. */
 
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
-import { jvmOverhead } from '../../../config/profiles/sizing.ts'
+import { jvmOverhead } from '../../../config/profiles/memory.ts'
 import { heapFindings } from '../../../datadir/startup/heap.ts'
 import type { TreeSize } from '../../../tree/needs.ts'
 import type { RollEnv } from '../work.ts'

@@ -1,6 +1,6 @@
 /* Adds the system properties that a restored tree requires to a server's configuration files. */
 import { parseProperties } from '../../../config/java/properties.ts'
-import type { JoinerFile } from '../../../config/joiner/joiner.ts'
+import type { JoinerFile } from '../../../config/joiner/inputs.ts'
 import { flagAssignment, flagFileName, type JvmEnv } from '../../../config/jvm-env.ts'
 import type { Member } from '../../../config/member.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'

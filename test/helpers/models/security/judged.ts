@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { loadMember } from '../../../../src/config/files/load.ts'
-import { certificateBlocks, withoutPaddedBlocks } from '../../../../src/config/files/open-store.ts'
+import { certificateBlocks, withoutPaddedBlocks } from '../../../../src/config/files/pem-blocks.ts'
 import { parseJaas } from '../../../../src/config/java/jaas.ts'
 import { releaseOf } from '../../../../src/config/release.ts'
 import { judgeLogins } from '../../../../src/config/security/login.ts'

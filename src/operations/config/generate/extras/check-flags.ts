@@ -1,6 +1,6 @@
 /* The generated checks run without zkops.yaml, so they get its thresholds, timeout and credentials as flags. */
 
-import type { TargetBase } from '../../../../config/inventory/target.ts'
+import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import { addressFlags } from '../../../../config/inventory/target.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { NewFile } from '../files.ts'

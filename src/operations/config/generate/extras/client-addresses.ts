@@ -1,8 +1,8 @@
 /* The addresses at which generated jobs and checks reach the members. */
 
 import { readClientConfig } from '../../../../config/client/files.ts'
+import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import type { Address } from '../../../../config/inventory/connect.ts'
-import type { TargetBase } from '../../../../config/inventory/target.ts'
 import { hostKind } from '../../../../config/topology.ts'
 import { hostPort } from '../../../../support/host-port.ts'
 import type { ExtraInputs, GeneratedMember } from './extra.ts'

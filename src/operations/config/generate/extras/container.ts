@@ -1,7 +1,8 @@
 /* The image, limits, scripts and volumes of a member in a container, for both Compose and Kubernetes. */
 
-import { JVM_BYTES, MIB } from '../../../../config/profiles/sizing.ts'
-import type { MemberPaths } from '../../../../config/profiles/values.ts'
+import type { MemberPaths } from '../../../../config/profiles/generated-value.ts'
+import { JVM_BYTES } from '../../../../config/profiles/memory.ts'
+import { MIB } from '../../../../config/profiles/sizing.ts'
 import { hostKind } from '../../../../config/topology.ts'
 import { confFileNames } from '../files.ts'
 import { rendered } from '../templates.ts'

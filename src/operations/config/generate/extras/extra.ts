@@ -3,9 +3,9 @@
  * --with.
  */
 
-import type { TargetBase } from '../../../../config/inventory/target.ts'
+import type { TargetBase } from '../../../../config/inventory/build-target.ts'
+import type { GeneratedValue, MemberPaths, ValueInputs } from '../../../../config/profiles/generated-value.ts'
 import type { NewMember } from '../../../../config/profiles/members.ts'
-import type { GeneratedValue, MemberPaths, ValueInputs } from '../../../../config/profiles/values.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { NewFile } from '../files.ts'
 import type { ReadFile } from '../output.ts'

@@ -3,9 +3,9 @@
  * variables, or a path that needs quoting. It reads such a credential from a file whose name begins with `pathPrefix`.
  */
 
+import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import { credentialFlags, type PortOptions } from '../../../../config/inventory/credentials.ts'
 import type { InventoryAdmin } from '../../../../config/inventory/inventory.ts'
-import type { TargetBase } from '../../../../config/inventory/target.ts'
 import { warn } from '../../../../support/warn.ts'
 
 /** TLS is enabled only by a flag with a value, so empty TLS settings name the CA certificates of the system. */

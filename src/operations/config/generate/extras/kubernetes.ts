@@ -3,9 +3,10 @@
  * pods, and keep their ports, roles and ids.
  */
 
+import type { GeneratedValue } from '../../../../config/profiles/generated-value.ts'
 import { memberLine, newMembers } from '../../../../config/profiles/members.ts'
 import { volumesOf } from '../../../../config/profiles/space.ts'
-import { type GeneratedValue, valuesFor } from '../../../../config/profiles/values.ts'
+import { valuesFor } from '../../../../config/profiles/values.ts'
 import { sha256 } from '../../../../support/sha256.ts'
 import { confFiles, type NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'

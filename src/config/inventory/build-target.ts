@@ -1,0 +1,118 @@
+/*
+ * Builds the target of a live command in two steps. Its source, such as an inventory or a connect string, yields a
+ * base. `withOptions` then applies the credentials and the timeout, and chooses the plaintext or the TLS addresses.
+ */
+
+import { ZkopsError } from '../../support/errors.ts'
+import { type Address, type Connect, parseConnect } from './connect.ts'
+import {
+  type ClientConfigs,
+  type Credentials,
+  credentialsOf,
+  type Environment,
+  type StoredCredentials,
+} from './credentials.ts'
+import type { InventoryEnsemble } from './inventory.ts'
+import {
+  clientAddresses,
+  DEFAULT_TIMEOUT_MS,
+  type LiveOptions,
+  selectorOf,
+  type Target,
+  targetFlags,
+} from './target.ts'
+
+/** A target as its source defines it, before flags are applied. */
+export interface TargetBase
+  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'flags' | 'selector' | 'clientConfig'>,
+    StoredCredentials {
+  readonly timeoutMs: number | null
+  /** Replaces `connect` if TLS is enabled. */
+  readonly secureConnect?: readonly Address[] | undefined
+}
+
+export const NO_TARGET_SETTINGS = { auth: null, tls: null, timeoutMs: null, thresholds: {}, zookeeper: null } as const
+
+export function baseOfConnect({ addresses, chroot }: Connect): TargetBase {
+  return { ensemble: null, source: { kind: 'connect' }, servers: [], connect: addresses, chroot, ...NO_TARGET_SETTINGS }
+}
+
+export function baseOfEnsemble(file: string, ensemble: InventoryEnsemble): TargetBase {
+  const { name, servers, connect, auth, tls, timeoutMs, thresholds, zookeeper } = ensemble
+  const parsedConnect = connect === null ? undefined : parseConnect(connect)
+  // `exec` is defined per member, so a relayed session cannot use the address of a service in front of the members.
+  const usesMembers = parsedConnect === undefined || servers.some(({ via }) => via === 'exec')
+  const addresses = usesMembers ? clientAddresses(servers, tls !== null) : parsedConnect.addresses
+  const tlsAddresses = usesMembers ? clientAddresses(servers, true) : []
+  return {
+    ensemble: name,
+    source: { kind: 'inventory', file },
+    servers,
+    connect: addresses,
+    chroot: parsedConnect?.chroot ?? null,
+    auth,
+    tls,
+    timeoutMs,
+    thresholds,
+    jaas: ensemble.jaas,
+    clientConfig: ensemble.clientConfig,
+    admin: ensemble.admin,
+    secureConnect: tlsAddresses.length > 0 ? tlsAddresses : undefined,
+    zookeeper,
+    ...(ensemble.backup === undefined ? {} : { backup: ensemble.backup }),
+  }
+}
+
+/** Applies flags and environment variables to the base. Throws `usage` for an incomplete set of flags. */
+export function withOptions(
+  base: TargetBase,
+  options: LiveOptions,
+  environment: Environment,
+  configs: ClientConfigs = {},
+): Target {
+  // These four fields are inputs only, and must not be copied to the target as they are.
+  const { jaas, clientConfig, admin, secureConnect, ...baseFields } = base
+  const credentials = credentialsOf({ ...baseFields, jaas, clientConfig, admin }, options, environment, configs)
+  const usesTls = credentials.tls !== null
+  const connect = usesTls ? (secureConnect ?? base.connect) : base.connect
+  if (connect.length === 0) throw noClientPort(base, usesTls)
+  const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
+  // Printed commands name the ensemble even if it was selected by default or by ZKOPS_ENSEMBLE.
+  const selector = selectorOf({ ...options, ensemble: base.source.kind === 'inventory' ? base.ensemble! : undefined })
+  const flags = targetFlags({ ...options, ...selector })
+  const target = {
+    ...baseFields,
+    connect,
+    timeoutMs,
+    flags,
+    selector,
+    clientConfig: options.clientConfig ?? clientConfig,
+    ...credentials,
+  }
+  return options.executor ? { ...target, executor: options.executor } : target
+}
+
+function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {
+  const missingPortError = (port: string, hint: string): ZkopsError =>
+    new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
+  if (usesTls) {
+    return missingPortError(
+      'TLS client port',
+      'Specify the servers with --connect host:port, or set ports.secure in the inventory. If only the AdminServer uses TLS, pass --admin-tls-ca or set admin.tls instead.',
+    )
+  }
+  if (base.secureConnect?.length) {
+    return missingPortError(
+      'plaintext client port',
+      'The servers accept only TLS: pass --client-config, or --tls-ca with --tls-cert and --tls-key.',
+    )
+  }
+  return missingPortError(
+    'client port',
+    'Specify the servers with --connect host:port, or set ports.client or ports.secure in the inventory.',
+  )
+}
+
+function nameOf({ ensemble, source }: TargetBase): string {
+  return ensemble ?? (source.kind === 'config' ? source.file : 'the ensemble')
+}
