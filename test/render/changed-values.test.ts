@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { dataText } from '../../src/render/log/txn-text.ts'
+import { dataText } from '../../src/render/log/value-text.ts'
 import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
 import { zkops } from '../helpers/cli/run.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'

@@ -9,7 +9,7 @@ import { countOrDash, countText, hexOrDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { type Column, fittedTableText, type TableDisplay } from '../common/fitted-table.ts'
 import { printable, type Style } from '../common/style.ts'
-import { dataText } from '../log/txn-text.ts'
+import { dataText } from '../log/value-text.ts'
 import { colorByState } from './status.ts'
 
 const SENTENCES = {

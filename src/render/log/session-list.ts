@@ -6,7 +6,7 @@ import { csvLine } from '../common/csv.ts'
 import { jsonLine } from '../common/json.ts'
 import type { Style } from '../common/style.ts'
 import type { ListedSessionJson, SessionListJson } from './json-types.ts'
-import { endReasonText, zxidTimeJson } from './session.ts'
+import { endReasonText, zxidTimeJson } from './session-json.ts'
 import { timeText } from './txn-json.ts'
 
 /** `log session --list --json`. */

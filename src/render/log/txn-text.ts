@@ -2,7 +2,7 @@
  * Transactions as text, one per line. The operations of a multi are indented below it:
  *
  *     # log.100  2026-11-23 (UTC)
- *     13:36:34.429 0x1        0x100004bec300000 createSession   30 s
+ *     13:36:34.429 0x1        0x100004bec300000 createSession   timeout 30000 ms
  *     13:36:34.479 0x2        0x100004bec300000 create          /app  "root of the application" 28 B
  *     13:36:35.019 0x7        0x100004bec300000 multi           3 operations
  *                                               setData         /app/a  version 2  "x" 1 B
@@ -11,18 +11,15 @@
  * characters in paths and data are escaped.
  */
 
-import { isUtf8 } from 'node:buffer'
-import { publicFields } from '../../formats/payload/secrets.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { errorName, FIELD, OP, opName } from '../../formats/txnlog/ops.ts'
 import type { AclList, SubTxn, Text, TxnBody } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { decodedText } from '../common/decoded-text.ts'
-import { isRedacted } from '../common/redaction.ts'
-import { printable, type Style, shortened } from '../common/style.ts'
+import { printable, type Style } from '../common/style.ts'
 import type { LineForm } from './fast-lines.ts'
 import { type BodyOptions, permsText, type TxnJsonOptions, timeText } from './txn-json.ts'
+import { dataText, lengthText } from './value-text.ts'
 
 export interface TxnTextOptions extends TxnJsonOptions {
   readonly style: Style
@@ -30,7 +27,7 @@ export interface TxnTextOptions extends TxnJsonOptions {
   readonly dataWidth: number
 }
 
-type LineOptions = TxnTextOptions & BodyOptions
+export type LineOptions = TxnTextOptions & BodyOptions
 
 /** The largest width that the kernel accepts. It exceeds the size of any data. */
 export const MAX_WIDTH = 2 ** 31 - 1
@@ -41,7 +38,6 @@ export const ZXID_WIDTH = 11
 const SESSION_WIDTH = 18
 const CLOCK_WIDTH = 'hh:mm:ss.sss'.length
 const OPEN_ACL_TEXT = 'world:anyone:cdrwa'
-const MAX_UTF8_BYTES = 4
 
 /** The formatter is stateful: it remembers the last file and date that it printed. */
 export function txnTextForm(textOptions: TxnTextOptions): LineForm {
@@ -157,59 +153,4 @@ export function aclText(acls: AclList): string {
 /** `scheme:id:perms` for each entry. */
 export function aclEntries(acls: NonNullable<AclList>): string[] {
   return acls.map(({ perms, scheme, id }) => `${nameText(scheme)}:${nameText(id)}:${permsText(perms)}`)
-}
-
-/** Formats a value and its size. With `comparedWith`, a long value is shown from just before its first difference. */
-export function dataText(
-  { path, data: value }: { readonly path: Text; readonly data: Uint8Array | null },
-  { data: showsData, dataWidth, decode, showSecrets }: LineOptions,
-  comparedWith?: Uint8Array | null,
-): string {
-  if (value === null) return 'null'
-  const size = lengthText(value)
-  if (!showsData || dataWidth === 0) return size
-
-  if (isRedacted(path, value, { showSecrets })) {
-    const fields = decode === undefined ? null : publicFields(value)
-    return fields === null ? `(redacted) ${size}` : `${decodedText(fields, dataWidth)} (redacted) ${size}`
-  }
-
-  // A binary value that can be decoded is never cut into an excerpt.
-  if (comparedWith && (decode === undefined || isUtf8(value))) {
-    const from = excerptStart(value, comparedWith, dataWidth)
-    if (from > 0) return `…${rawText(value.subarray(from), dataWidth)} ${size}`
-  }
-
-  const payload = decode?.(path, value)
-  const payloadText = payload ? decodedText(payload, dataWidth) : null
-  return `${payloadText ?? rawText(value, dataWidth)} ${size}`
-}
-
-/** A shortened value shows this many bytes even in hexadecimal. */
-export const minShownBytes = (width: number): number => Math.floor((width - 1) / 2)
-
-/** Returns an offset shortly before the first difference, or 0 if the beginnings of the values show a difference. */
-function excerptStart(value: Uint8Array, other: Uint8Array, width: number): number {
-  if (rawText(value, width) !== rawText(other, width)) return 0
-  const firstDifference = value.findIndex((byte, i) => byte !== other[i])
-  const commonBytes = firstDifference < 0 ? value.length : firstDifference
-  if (commonBytes < minShownBytes(width)) return 0
-  // A third of the excerpt precedes the difference.
-  const from = Math.max(0, commonBytes - Math.floor(width / 3))
-  // A UTF-8 character must not be split.
-  return isUtf8(value) ? value.subarray(0, from + 1).findLastIndex(startsUtf8Character) : from
-}
-
-/** Continuation bytes have the form 10xxxxxx. */
-const startsUtf8Character = (byte: number): boolean => byte >> 6 !== 0b10
-
-function rawText(value: Uint8Array, width: number): string {
-  if (!isUtf8(value)) return `0x${shortened(Buffer.from(value.subarray(0, width)).toString('hex'), width)}`
-  // One character more than fits is decoded, so that `shortened` adds its ellipsis.
-  const start = textOf(value.subarray(0, (width + 1) * MAX_UTF8_BYTES))
-  return `"${shortened(printable(start), width)}"`
-}
-
-function lengthText(value: Uint8Array | null): string {
-  return `${value?.length ?? 0} B`
 }

@@ -8,12 +8,20 @@ import { columns } from '../common/table.ts'
 const METHOD_TEXTS = { files: 'by editing files and restarting one at a time', reconfig: 'by reconfig' } as const
 
 export function simulationText(result: SimulateResult, style: Style): string {
-  const { color } = style
-  const { safe, counterexample, failures: failureCount, method, instead: safeSequence, example: failurePoint } = result
+  return [
+    diagramText(result, style),
+    verdictText(result, style),
+    otherMethodText(result, style),
+    safeSequenceText(result, style),
+  ].join('')
+}
 
-  const ids = Object.keys(result.names)
-  const head = ['', ...ids.map((id) => printable(result.names[id]!)), 'QUORUM', 'CAN LOSE']
-  const rows = result.steps.map((step) => [
+/** One row per step and one column per server. An arrow marks the step at which an unsafe plan fails. */
+function diagramText({ names, steps, example: failurePoint }: SimulateResult, style: Style): string {
+  const { color } = style
+  const ids = Object.keys(names)
+  const head = ['', ...ids.map((id) => printable(names[id]!)), 'QUORUM', 'CAN LOSE']
+  const rows = steps.map((step) => [
     step.action === 'now' ? 'now' : `${step.n}. ${step.action}`,
     ...step.servers.map((server) => serverSymbol(server, style)),
     step.needed.replace(NEEDED_SUFFIX, ''),
@@ -22,21 +30,21 @@ export function simulationText(result: SimulateResult, style: Style): string {
   ])
   const [headLine, ...lines] = columns([head, ...rows])
   const arrow = style.unicode ? '  ← here' : '  <- here'
-  const diagram = lines.map((line, i) => `${line}${failurePoint?.step === i ? color.red(arrow) : ''}\n`).join('')
+  const stepLines = lines.map((line, i) => (failurePoint?.step === i ? line + color.red(arrow) : line))
+  return `${[color.bold(headLine), ...stepLines, color.dim(legend(style))].join('\n')}\n`
+}
 
-  const separator = style.unicode ? ' → ' : ' -> '
+function verdictText({ safe, method, failures, counterexample }: SimulateResult, { color }: Style): string {
   const methodText = method === null ? '' : ` ${METHOD_TEXTS[method]}`
+  if (safe) return `${color.green('safe')}${methodText}: at every point of every step, ${failuresText(failures)}\n`
   // An unsafe plan always comes with a counterexample.
-  const verdict = safe
-    ? `${color.green('safe')}${methodText}: at every point of every step, ${failuresText(failureCount)}\n`
-    : `${color.red('unsafe')}${methodText}: ${printable(counterexample!)}\n`
-  return [
-    `${color.bold(headLine)}\n${diagram}`,
-    `${color.dim(legend(style))}\n`,
-    verdict,
-    otherMethodText(result, style),
-    safeSequence === null ? '' : `safe sequence of file edits: ${safeSequence.join(separator)}\n`,
-  ].join('')
+  return `${color.red('unsafe')}${methodText}: ${printable(counterexample!)}\n`
+}
+
+function safeSequenceText({ instead: safeSequence }: SimulateResult, { unicode }: Style): string {
+  if (safeSequence === null) return ''
+  const separator = unicode ? ' → ' : ' -> '
+  return `safe sequence of file edits: ${safeSequence.join(separator)}\n`
 }
 
 function failuresText(failureCount: number): string {

@@ -11,10 +11,7 @@ export type PreChecks = readonly PreCheck[]
 
 const RESULT_COLORS = { passed: 'green', warned: 'yellow', refused: 'red' } as const
 
-/**
- * Prints a count of all checks, then those that failed or could not run this time, worst first. A warning that is also
- * a finding is printed with the plan instead. The row that caused the refusal omits its detail, which the refusal prints.
- */
+/** Prints a count of the checks, then those that need attention. --verbose lists every check instead. */
 export function prechecksText(
   checks: readonly PreCheck[],
   { refused, findings }: Pick<PlanResult, 'refused' | 'findings'>,
@@ -24,23 +21,38 @@ export function prechecksText(
   const title = style.color.bold('Pre-checks:')
   const rowsText = (rows: PreChecks): string => rows.map((row) => precheckLine(row, refused, style)).join('')
   if (style.verbose) return `${title}\n${rowsText(checks)}`
-
-  const withResult = (result: PreCheck['result']): PreChecks => checks.filter((check) => check.result === result)
-  const isFinding = (check: PreCheck): boolean => findings.some(({ message }) => message === precheckMessage(check))
-  const skippedChecks = withResult('not checked').filter(({ check }) => !isReminder(check))
-  const listedChecks = [
-    ...withResult('refused'),
-    ...withResult('warned').filter((check) => !isFinding(check)),
-    ...mergeByReason(skippedChecks.filter(({ detail }) => !isSetupGap(detail))),
-  ]
-
-  const counts = (['refused', 'warned', 'passed'] as const)
-    .filter((result) => withResult(result).length > 0)
-    .map((result) => `${withResult(result).length} ${result}`)
-  const reasons = skippedChecks.map(({ detail }) => detail)
-  return `${title} ${countsText(counts, reasons, style)}${rowsText(listedChecks)}`
+  return `${title} ${summaryText(checks, style)}${rowsText(checksToList(checks, findings))}`
 }
 
+function withResult(checks: PreChecks, result: PreCheck['result']): PreChecks {
+  return checks.filter((check) => check.result === result)
+}
+
+function skippedChecks(checks: PreChecks): PreChecks {
+  return withResult(checks, 'not checked').filter(({ check }) => !isReminder(check))
+}
+
+function summaryText(checks: PreChecks, style: Style): string {
+  const counts: string[] = []
+  for (const result of ['refused', 'warned', 'passed'] as const) {
+    const count = withResult(checks, result).length
+    if (count > 0) counts.push(`${count} ${result}`)
+  }
+  const skipReasons = skippedChecks(checks).map(({ detail }) => detail)
+  return countsText(counts, skipReasons, style)
+}
+
+/** The checks that failed or could not run this time, worst first. */
+function checksToList(checks: PreChecks, findings: PlanResult['findings']): PreChecks {
+  // A warning that is also a finding is printed with the plan instead.
+  const findingMessages = new Set(findings.map(({ message }) => message))
+  const warnings = withResult(checks, 'warned').filter((check) => !findingMessages.has(precheckMessage(check)))
+  // A check that this setup can never run is only counted.
+  const skippedThisTime = skippedChecks(checks).filter(({ detail }) => !isSetupGap(detail))
+  return [...withResult(checks, 'refused'), ...warnings, ...mergeByReason(skippedThisTime)]
+}
+
+/** The check that caused the refusal omits its detail, which the refusal prints. */
 function precheckLine(
   { check, about, result, detail }: PreCheck,
   refusal: PlanResult['refused'],
@@ -62,17 +74,18 @@ function checkName(check: string, { verbose }: Style): string {
 function mergeByReason(checks: PreChecks): PreChecks {
   // A check without a single reason is its own key, and so stays alone in its group.
   const groups = groupBy(checks, (check) => soleReasonOf(check.detail) ?? check)
-  return [...groups.values()].map((group) => {
-    if (group.length === 1) return group[0]!
-    const reason = soleReasonOf(group[0]!.detail)!
-    const distinctValues = (field: 'check' | 'about'): readonly string[] => [
-      ...new Set(group.map((check) => check[field])),
-    ]
-    return {
-      ...group[0]!,
-      check: distinctValues('check').join(', '),
-      about: distinctValues('about').join('; '),
-      detail: reason,
-    }
-  })
+  return [...groups.values()].map(mergeChecks)
+}
+
+function mergeChecks(group: PreChecks): PreCheck {
+  const first = group[0]!
+  if (group.length === 1) return first
+  const names = new Set(group.map(({ check }) => check))
+  const subjects = new Set(group.map(({ about }) => about))
+  return {
+    ...first,
+    check: [...names].join(', '),
+    about: [...subjects].join('; '),
+    detail: soleReasonOf(first.detail)!,
+  }
 }

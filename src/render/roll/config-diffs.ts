@@ -8,29 +8,48 @@ import { plural } from '../../support/plural.ts'
 import { hiddenText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 
+/** The diff of one member's zoo.cfg or, if `isLauncher` is set, of the file that has its JVM flags. */
+type FileDiff = ConfigDiff | PhaseDiff
+
+interface SharedChange {
+  /** Names the file, and all members that get this change. */
+  readonly heading: string
+  readonly text: string
+}
+
 const UNCHANGED = 'the file is unchanged, but the member needs a restart to apply it'
 
 /** Prints each changed setting once for all members that share the change. --verbose prints a diff per file. */
-export function configDiffsText(files: readonly (ConfigDiff | PhaseDiff)[], style: Style): string {
-  if (style.verbose) return files.map((diff) => linesText(diff, style)).join('')
-  const changes = files.flatMap((diff) =>
-    changesOf(diff).map((text) => ({ id: diff.id, subject: subjectOf(diff), text })),
-  )
-  // First find the members of each change, then put the changes with the same members under one heading.
-  const rows = [...groupBy(changes, ({ subject, text }) => subject + text).values()].map((group) => ({
-    head: `${group[0]!.subject} of ${nameList(group.map(({ id }) => String(id)))}:`,
-    text: group[0]!.text,
-  }))
-  const blocks = [...groupBy(rows, ({ head }) => head)].map(
-    ([head, group]) => `${style.color.bold(head)}\n${group.map(({ text }) => `  ${printable(text)}\n`).join('')}`,
-  )
+export function configDiffsText(files: readonly FileDiff[], style: Style): string {
+  if (style.verbose) return files.map((diff) => unifiedDiffText(diff, style)).join('')
+
+  const lines: string[] = []
+  for (const [heading, changes] of groupBy(sharedChanges(files), (change) => change.heading)) {
+    lines.push(`${style.color.bold(heading)}\n`)
+    for (const { text } of changes) lines.push(`  ${printable(text)}\n`)
+  }
+
   const otherLineCount = files.reduce((sum, diff) => sum + countOtherLines(diff), 0)
-  return blocks.join('') + (otherLineCount === 0 ? '' : hiddenText(plural(otherLineCount, 'other changed line'), style))
+  if (otherLineCount > 0) lines.push(hiddenText(plural(otherLineCount, 'other changed line'), style))
+  return lines.join('')
 }
 
-const phaseOf = (diff: ConfigDiff | PhaseDiff): string => ('phase' in diff ? `phase ${diff.phase}, ` : '')
+/** Merges the changes that are equal on several members. */
+function sharedChanges(files: readonly FileDiff[]): SharedChange[] {
+  const memberChanges = files.flatMap((diff) =>
+    changesOf(diff).map((text) => ({ id: diff.id, subject: subjectOf(diff), text })),
+  )
+  const groups = groupBy(memberChanges, ({ subject, text }) => subject + text)
+  return [...groups.values()].map((equalChanges) => {
+    const { subject, text } = equalChanges[0]!
+    const members = nameList(equalChanges.map(({ id }) => String(id)))
+    return { heading: `${subject} of ${members}:`, text }
+  })
+}
 
-const subjectOf = (diff: ConfigDiff | PhaseDiff): string => (diff.isLauncher ? 'JVM flags' : `${phaseOf(diff)}zoo.cfg`)
+const phaseOf = (diff: FileDiff): string => ('phase' in diff ? `phase ${diff.phase}, ` : '')
+
+const subjectOf = (diff: FileDiff): string => (diff.isLauncher ? 'JVM flags' : `${phaseOf(diff)}zoo.cfg`)
 
 function changesOf({ settings, lines, isLauncher }: ConfigDiff): readonly string[] {
   if (isLauncher && settings.length === 0) return []
@@ -50,7 +69,7 @@ function countOtherLines({ settings, lines, isLauncher }: ConfigDiff): number {
 }
 
 /** Formats the changed lines as a unified diff without context. */
-function linesText(diff: ConfigDiff | PhaseDiff, style: Style): string {
+function unifiedDiffText(diff: FileDiff, style: Style): string {
   const head = style.color.bold(`${phaseOf(diff)}server ${diff.id}: ${printable(diff.file)}`)
   const rows = diff.lines.map(
     ({ sign, text }) => `${style.color[sign === '-' ? 'red' : 'green'](sign + printable(text))}\n`,

@@ -7,9 +7,10 @@ import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.
 import type { NodeChange } from '../../operations/snapshot/diff/compare.ts'
 import type { OnPair } from '../../operations/snapshot/diff/fast-compare.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
-import { MAX_WIDTH, minShownBytes } from '../log/txn-text.ts'
+import { MAX_WIDTH } from '../log/txn-text.ts'
+import { minShownBytes } from '../log/value-text.ts'
 import { changedAclText, changeLine, type SnapshotDiffOptions } from './diff.ts'
-import { nodeAclText } from './dump.ts'
+import { nodeAclText } from './dump-text.ts'
 import { nodeAclFields } from './json.ts'
 
 /** The kernel's address for a znode or a text that is absent. */

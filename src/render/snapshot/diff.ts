@@ -2,8 +2,8 @@
  * The differences between two snapshots, one line per znode:
  *
  *     + /app/new  persistent  version 0  "value" 5 B
- *     - /app/old  ephemeral  version 0  null  owner 0x100004bec300000
- *     ~ /app/data  version 1 -> 2  "a" 1 B -> "b" 1 B  acl world:anyone:r -> open
+ *     - /app/old  ephemeral of 0x100004bec300000  version 0  null
+ *     ~ /app/data  "a" 1 B -> "b" 1 B  acl world:anyone:r -> acl world:anyone:cdrwa  version 1 -> 2
  *     1 added, 1 removed, 1 changed (1 data, 1 acl, 1 version)
  */
 
@@ -21,8 +21,9 @@ import { countOf, countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { jsonLine } from '../common/json.ts'
 import { printable, type Style } from '../common/style.ts'
-import { dataText, type TxnTextOptions } from '../log/txn-text.ts'
-import { nodeAclText } from './dump.ts'
+import type { TxnTextOptions } from '../log/txn-text.ts'
+import { dataText } from '../log/value-text.ts'
+import { nodeAclText } from './dump-text.ts'
 import { type ChangeLine, nodeFields, pathText } from './json.ts'
 
 export interface SnapshotDiffOptions extends TxnTextOptions {
@@ -46,20 +47,23 @@ export function changeLine(options: SnapshotDiffOptions): (change: NodeChange) =
 /** Formats the findings, followed by the summary that ends the text output. */
 export function diffSummaryText(result: DiffSnapshotsResult, style: Style): string {
   const { added, removed, changed, fields, sides, findings } = result
-  const fieldCounts = CHANGE_FIELDS.filter((field) => fields[field] > 0).map(
-    (field) => `${countText(fields[field])} ${field}`,
-  )
-  const sidesText = sides
-    .map(({ where, zxid, nodes }) => {
-      return `${printable(where)} (${zxid === null ? '' : `${hex64(zxid)}, `}${countOf(nodes, 'znode')})`
-    })
-    .join(' and ')
+  const sidesText = sides.map(sideText).join(' and ')
   const paint = added + removed + changed === 0 ? style.color.green : style.color.yellow
   const counts = `${countText(added)} added, ${countText(removed)} removed, ${countText(changed)} changed`
-  return [
-    findingsText(findings, style),
-    `${paint(counts)}${fieldCounts.length === 0 ? '' : ` (${fieldCounts.join(', ')})`}: ${sidesText}\n`,
-  ].join('')
+  return `${findingsText(findings, style)}${paint(counts)}${fieldCountsText(fields)}: ${sidesText}\n`
+}
+
+/** A suffix such as ` (1 data, 2 acl)`. It is empty if no field has changed. */
+function fieldCountsText(counts: DiffSnapshotsResult['fields']): string {
+  const changedFields = CHANGE_FIELDS.filter((field) => counts[field] > 0)
+  if (changedFields.length === 0) return ''
+  const parts = changedFields.map((field) => `${countText(counts[field])} ${field}`)
+  return ` (${parts.join(', ')})`
+}
+
+function sideText({ where, zxid, nodes }: DiffSnapshotsResult['sides'][number]): string {
+  const zxidPrefix = zxid === null ? '' : `${hex64(zxid)}, `
+  return `${printable(where)} (${zxidPrefix}${countOf(nodes, 'znode')})`
 }
 
 export const SIGNS = { added: ['+', 'green'], removed: ['-', 'red'], changed: ['~', 'yellow'] } as const
@@ -67,20 +71,22 @@ export const SIGNS = { added: ['+', 'green'], removed: ['-', 'red'], changed: ['
 function changeText({ change, path, fields, before, after }: NodeChange, options: SnapshotDiffOptions): string {
   const [sign, color] = SIGNS[change]
   const head = `${options.style.color[color](sign)} ${printable(pathText(path))}`
-  if (before === null || after === null) {
-    const state = (before ?? after)!
-    const { stat } = state.node
-    const parts = [ownerText(stat.ephemeralOwner), `version ${stat.version}`, dataText(state.node, options)]
-    return `${head}  ${parts.join('  ')}${nodeAclText(state.acls, state.node.aclRef)}\n`
-  }
-  return `${head}  ${fields.map((field) => fieldText(field, before, after, options)).join('  ')}\n`
+  if (before === null || after === null) return `${head}  ${stateText((before ?? after)!, options)}\n`
+  const transitions = fields.map((field) => fieldText(field, before, after, options))
+  return `${head}  ${transitions.join('  ')}\n`
+}
+
+/** Describes an added or removed znode, which has only one state. */
+function stateText({ node, acls }: NodeState, options: SnapshotDiffOptions): string {
+  const parts = [ownerText(node.stat.ephemeralOwner), `version ${node.stat.version}`, dataText(node, options)]
+  return parts.join('  ') + nodeAclText(acls, node.aclRef)
 }
 
 function fieldText(field: ChangeField, before: NodeState, after: NodeState, options: SnapshotDiffOptions): string {
   const transition = (text: (state: NodeState) => string) => `${text(before)} -> ${text(after)}`
   switch (field) {
     case 'data':
-      return transition((state) => dataText(state.node, options, (state === before ? after : before).node.data))
+      return `${dataText(before.node, options, after.node.data)} -> ${dataText(after.node, options, before.node.data)}`
     case 'acl':
       return transition(({ acls, node }) => changedAclText(acls, node.aclRef))
     case 'owner':

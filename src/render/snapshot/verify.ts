@@ -3,7 +3,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { verificationText } from './show.ts'
+import { verificationText } from './proof.ts'
 
 /** Prints a summary of the snapshot, then the findings and the verdict. */
 export function snapshotVerifyText(result: VerifySnapshotResult, style: Style): string {

@@ -1,7 +1,7 @@
 /* The differences between two subtrees, one znode per line, in the style of "snapshot diff". */
 
 import type { NodeKind } from '../../formats/snapshot/node.ts'
-import type { Difference, DiffField, ZnodeDifference, ZnodeDiffResult } from '../../operations/znode/diff/diff.ts'
+import type { Difference, ZnodeDifference, ZnodeDiffResult } from '../../operations/znode/diff/diff.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import type { ZnodeRecord } from '../../znodes/stream/record.ts'
@@ -11,7 +11,8 @@ import { jsonLine } from '../common/json.ts'
 import { printable, type Style } from '../common/style.ts'
 import type { AclJson, DataValue, OmittedDataJson } from '../log/json-types.ts'
 import { dataValue, permsText } from '../log/txn-json.ts'
-import { dataText, type TxnTextOptions } from '../log/txn-text.ts'
+import type { TxnTextOptions } from '../log/txn-text.ts'
+import { dataText } from '../log/value-text.ts'
 import { SIGNS } from '../snapshot/diff.ts'
 
 export interface ContentJson extends OmittedDataJson {
@@ -35,35 +36,37 @@ export interface DiffStyle extends TxnTextOptions {
 
 const OPEN_ACL = 'world:anyone:cdrwa'
 
-/**
- * A changed znode shows `old -> new` for each differing field. An added or removed znode has only one side, and shows
- * its type, its value, and its ACL unless that is the open one.
- */
 export function differenceLine(difference: ZnodeDifference, options: DiffStyle): string {
-  const { change, path, fields, before, after } = difference
   const hidesSecret = difference.secret && !options.showSecrets
-  if (options.format === 'jsonl') {
-    const sideJson = (side: ZnodeRecord | null) => (side === null ? null : contentJson(side, hidesSecret, options.data))
-    return jsonLine({ change, path, fields, before: sideJson(before), after: sideJson(after) } satisfies DifferenceLine)
-  }
+  if (options.format === 'jsonl') return jsonLine(differenceJson(difference, hidesSecret, options.data))
 
-  const fieldText = (field: DiffField, side: ZnodeRecord, otherSide?: ZnodeRecord): string => {
-    if (field === 'data') return valueText(side, hidesSecret, options, otherSide?.data)
-    if (field === 'acl') return aclText(side)
-    return side.type === 'ttl' ? `ttl ${side.ttlMs} ms` : side.type
-  }
+  const details = detailTexts(difference, hidesSecret, options)
+  const [sign, color] = SIGNS[difference.change]
+  return `${options.style.color[color](sign)} ${printable(difference.path)}  ${details.join('  ')}\n`
+}
 
-  let parts: string[]
-  if (before !== null && after !== null) {
-    parts = fields.map((field) => `${fieldText(field, before, after)} -> ${fieldText(field, after, before)}`)
-  } else {
-    const znode = (before ?? after)!
-    const acl = aclText(znode)
-    parts = [fieldText('type', znode), fieldText('data', znode)]
-    if (acl !== `acl ${OPEN_ACL}`) parts.push(acl)
-  }
-  const [sign, color] = SIGNS[change]
-  return `${options.style.color[color](sign)} ${printable(path)}  ${parts.join('  ')}\n`
+/** A changed znode shows `old -> new` for each differing field. An added or removed one shows its only side. */
+function detailTexts({ fields, before, after }: ZnodeDifference, hidesSecret: boolean, options: DiffStyle): string[] {
+  if (before === null || after === null) return contentTexts((before ?? after)!, hidesSecret, options)
+  return fields.map((field) => {
+    if (field === 'type') return `${typeText(before)} -> ${typeText(after)}`
+    if (field === 'acl') return `${aclText(before)} -> ${aclText(after)}`
+    const oldValue = valueText(before, hidesSecret, options, after.data)
+    const newValue = valueText(after, hidesSecret, options, before.data)
+    return `${oldValue} -> ${newValue}`
+  })
+}
+
+/** The type, the value, and the ACL unless it is the open one. */
+function contentTexts(znode: ZnodeRecord, hidesSecret: boolean, options: DiffStyle): string[] {
+  const texts = [typeText(znode), valueText(znode, hidesSecret, options)]
+  const acl = aclText(znode)
+  if (acl !== `acl ${OPEN_ACL}`) texts.push(acl)
+  return texts
+}
+
+function typeText({ type, ttlMs }: ZnodeRecord): string {
+  return type === 'ttl' ? `ttl ${ttlMs} ms` : type
 }
 
 function aclText({ acl }: ZnodeRecord): string {
@@ -80,11 +83,17 @@ function valueText(
   { data, redactedBytes }: ZnodeRecord,
   hidesSecret: boolean,
   options: DiffStyle,
-  otherValue: ZnodeRecord['data'],
+  otherValue?: ZnodeRecord['data'],
 ): string {
   if (data === undefined) return redactedBytes === undefined ? '(unreadable)' : `(redacted) ${redactedBytes} B`
   if (hidesSecret && data !== null) return `(redacted) ${data.length} B`
   return dataText({ path: null, data }, options, otherValue)
+}
+
+function differenceJson(difference: ZnodeDifference, hidesSecret: boolean, showsData: boolean): DifferenceLine {
+  const { change, path, fields, before, after } = difference
+  const sideJson = (side: ZnodeRecord | null) => (side === null ? null : contentJson(side, hidesSecret, showsData))
+  return { change, path, fields, before: sideJson(before), after: sideJson(after) }
 }
 
 /** The JSON counterpart of `valueText`. An unreadable value has no fields. */
@@ -112,12 +121,13 @@ export function diffSummaryText(
   { added, removed, changed, notCompared, sides, findings }: ZnodeDiffResult,
   style: Style,
 ): string {
-  const sideDescriptions = sides.map(
-    ({ name, path, zxid, znodes }) =>
-      `${printable(path)} in ${printable(name)} (${zxid === null ? '' : `${hex64(zxid)}, `}${countText(znodes)} znodes)`,
-  )
   const caveat = notCompared === 0 ? '' : `, ${countText(notCompared)} not compared`
   const counts = `${countText(added)} added, ${countText(removed)} removed, ${countText(changed)} changed${caveat}`
   const paint = added + removed + changed + notCompared === 0 ? style.color.green : style.color.yellow
-  return `${findingsText(findings, style)}${paint(counts)}: ${sideDescriptions.join(' and ')}\n`
+  return `${findingsText(findings, style)}${paint(counts)}: ${sides.map(sideText).join(' and ')}\n`
+}
+
+function sideText({ name, path, zxid, znodes }: ZnodeDiffResult['sides'][number]): string {
+  const zxidPrefix = zxid === null ? '' : `${hex64(zxid)}, `
+  return `${printable(path)} in ${printable(name)} (${zxidPrefix}${countText(znodes)} znodes)`
 }

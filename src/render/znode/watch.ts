@@ -5,7 +5,8 @@ import { jsonLine } from '../common/json.ts'
 import type { Redaction } from '../common/redaction.ts'
 import { printable, type Style } from '../common/style.ts'
 import { dataJson } from '../log/txn-json.ts'
-import { dataText, type TxnTextOptions } from '../log/txn-text.ts'
+import type { TxnTextOptions } from '../log/txn-text.ts'
+import { dataText } from '../log/value-text.ts'
 import type { WatchEventJson } from './json.ts'
 
 interface WatchEventOptions extends Redaction {

@@ -1,0 +1,71 @@
+/*
+ * The value of a znode within a line of text: redacted, decoded, quoted or in hexadecimal, and followed by its size. A
+ * long value is shortened. If it is compared with one that begins alike, an excerpt around the first difference is
+ * shown.
+ */
+
+import { isUtf8 } from 'node:buffer'
+import { publicFields } from '../../formats/payload/secrets.ts'
+import { textOf } from '../../formats/txnlog/filter.ts'
+import type { Text } from '../../formats/txnlog/types.ts'
+import { decodedText } from '../common/decoded-text.ts'
+import { isRedacted } from '../common/redaction.ts'
+import { printable, shortened } from '../common/style.ts'
+import type { LineOptions } from './txn-text.ts'
+
+const MAX_UTF8_BYTES = 4
+
+/** Formats a value and its size. With `comparedWith`, a long value is shown from just before its first difference. */
+export function dataText(
+  { path, data: value }: { readonly path: Text; readonly data: Uint8Array | null },
+  { data: showsData, dataWidth, decode, showSecrets }: LineOptions,
+  comparedWith?: Uint8Array | null,
+): string {
+  if (value === null) return 'null'
+  const size = lengthText(value)
+  if (!showsData || dataWidth === 0) return size
+
+  if (isRedacted(path, value, { showSecrets })) {
+    const fields = decode === undefined ? null : publicFields(value)
+    return fields === null ? `(redacted) ${size}` : `${decodedText(fields, dataWidth)} (redacted) ${size}`
+  }
+
+  // A binary value that can be decoded is never cut into an excerpt.
+  if (comparedWith && (decode === undefined || isUtf8(value))) {
+    const from = excerptStart(value, comparedWith, dataWidth)
+    if (from > 0) return `…${rawText(value.subarray(from), dataWidth)} ${size}`
+  }
+
+  const payload = decode?.(path, value)
+  const payloadText = payload ? decodedText(payload, dataWidth) : null
+  return `${payloadText ?? rawText(value, dataWidth)} ${size}`
+}
+
+/** A shortened value shows this many bytes even in hexadecimal. */
+export const minShownBytes = (width: number): number => Math.floor((width - 1) / 2)
+
+/** Returns an offset shortly before the first difference, or 0 if the beginnings of the values show a difference. */
+function excerptStart(value: Uint8Array, other: Uint8Array, width: number): number {
+  if (rawText(value, width) !== rawText(other, width)) return 0
+  const firstDifference = value.findIndex((byte, i) => byte !== other[i])
+  const commonBytes = firstDifference < 0 ? value.length : firstDifference
+  if (commonBytes < minShownBytes(width)) return 0
+  // A third of the excerpt precedes the difference.
+  const from = Math.max(0, commonBytes - Math.floor(width / 3))
+  // A UTF-8 character must not be split.
+  return isUtf8(value) ? value.subarray(0, from + 1).findLastIndex(startsUtf8Character) : from
+}
+
+/** Continuation bytes have the form 10xxxxxx. */
+const startsUtf8Character = (byte: number): boolean => byte >> 6 !== 0b10
+
+function rawText(value: Uint8Array, width: number): string {
+  if (!isUtf8(value)) return `0x${shortened(Buffer.from(value.subarray(0, width)).toString('hex'), width)}`
+  // One character more than fits is decoded, so that `shortened` adds its ellipsis.
+  const start = textOf(value.subarray(0, (width + 1) * MAX_UTF8_BYTES))
+  return `"${shortened(printable(start), width)}"`
+}
+
+export function lengthText(value: Uint8Array | null): string {
+  return `${value?.length ?? 0} B`
+}
