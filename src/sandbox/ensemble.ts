@@ -1,8 +1,8 @@
 /*
  * The lifecycle of a sandbox:
  *
- * up     1. Under the lock, the name and ports are chosen and recorded (state.ts). `down` can now find the sandbox.
- *        2. The files are written (files.ts), and all servers are started (process.ts).
+ * up     1. Under the lock, the name and ports are chosen and recorded (reserve.ts). `down` can now find the sandbox.
+ *        2. The files are written (files.ts), and all servers are started (servers.ts).
  *        3. The servers are polled until all serve. If one exits or the timeout expires, the sandbox is removed, and
  *           the error includes the reason from the server's log.
  * down   Stops the servers, removes the files, and removes the state last, so an interrupted `down` can be repeated.
@@ -11,30 +11,18 @@
  * signalled. Only files that the sandbox created are removed.
  */
 
-import { existsSync, readFileSync, rmSync } from 'node:fs'
-import { cp, readdir, rm } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { cp, rm } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { interrupted, ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
-import { textOrEmpty } from '../support/text-or-empty.ts'
-import { sandboxesDirectory } from './directories.ts'
-import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files.ts'
-import { ownJvmFlags, sharedJvmFlags } from './jvm-flags.ts'
+import { removeFiles, serverFiles, writeFiles } from './files.ts'
 import type { Installation } from './locate.ts'
-import { newServers } from './new-servers.ts'
-import { identityOf, isServing, isTlsPortPending, observe, type SandboxServer, type SandboxStatus } from './observe.ts'
-import {
-  forbidStart,
-  isPaused,
-  isRunning,
-  type ProcessIdentity,
-  signalProcess,
-  spawnServer,
-  waitForExit,
-} from './process.ts'
+import { isServing, observe, type SandboxStatus } from './observe.ts'
+import { forbidStart, isPaused, isRunning, type ProcessIdentity, signalProcess, waitForExit } from './process.ts'
 import { findJava } from './programs.ts'
-import { listSandboxes, removeState, type SandboxSpec, type ServerSpec, withLock, writeState } from './state.ts'
+import { reserve } from './reserve.ts'
+import { launch, processesOf, serversWithIds } from './servers.ts'
+import { removeState, type SandboxSpec } from './state.ts'
+import { waitUntilServing } from './wait.ts'
 
 export interface UpOptions extends Pick<SandboxSpec, 'properties' | 'jvmFlags'> {
   readonly installation: Installation
@@ -55,13 +43,9 @@ export interface UpOptions extends Pick<SandboxSpec, 'properties' | 'jvmFlags'> 
 
 export type WaitOptions = Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>
 
-const FIRST_SERVER_ID = 1
-const POLL_MS = 100
 const STOP_TIMEOUT_MS = 15_000
 const PAUSE_POLLS = 100
 const PAUSE_POLL_MS = 20
-const ERROR_LINE = / (ERROR|FATAL) |Exception|Caused by|Error:|Unrecognized|Invalid/
-const SHOWN_LOG_LINES = 4
 
 /** Throws `refused.*` if the name or directory is in use, `server.start-failed`, and `environment.*`. */
 export async function up(options: UpOptions): Promise<SandboxStatus> {
@@ -79,113 +63,6 @@ export async function up(options: UpOptions): Promise<SandboxStatus> {
     await down(spec, { keepData: false })
     throw error
   }
-}
-
-async function reserve(options: UpOptions): Promise<SandboxSpec> {
-  const { installation } = options
-  return withLock(async () => {
-    const sandboxes = await listSandboxes()
-    const name = options.name ?? freeName(sandboxes.map((other) => other.name))
-    checkName(name, sandboxes)
-
-    const dir = resolve(options.dir ?? join(sandboxesDirectory(), name))
-    // The directory is created only after the state is written, so that `down` can find all files.
-    const existingFiles = await readdir(dir).catch(() => [])
-    if (existingFiles.length > 0) {
-      throw new ZkopsError('refused.not-empty', `${dir} is not empty`, {
-        file: dir,
-        hint: 'Specify a new or empty directory.',
-      })
-    }
-
-    const servers = await newServers(rolesOf(options), FIRST_SERVER_ID, installation.version, sandboxes)
-    const spec: SandboxSpec = {
-      name,
-      dir,
-      zookeeper: installation.version,
-      location: installation.location,
-      classPath: installation.classPath,
-      jvmFlags: options.jvmFlags,
-      properties: options.properties,
-      createdAt: new Date().toISOString(),
-      servers,
-      ...(options.static ? { staticIds: servers.map(({ id }) => id) } : {}),
-    }
-    await writeState(spec)
-    return spec
-  })
-}
-
-const SANDBOX_NAME = /^\w[\w.-]{0,62}$/
-
-function checkName(name: string, sandboxes: readonly SandboxSpec[]): void {
-  // The state file of a sandbox is NAME.json, so a name must not end in .json.
-  if (!SANDBOX_NAME.test(name) || name.endsWith('.json')) {
-    throw new ZkopsError('usage', `invalid sandbox name "${name}": use letters, digits, "-" and "_"`)
-  }
-  if (sandboxes.some((sandbox) => sandbox.name === name)) {
-    throw new ZkopsError('refused.name-taken', `sandbox ${name} already exists`, {
-      hint: `Choose another name, or remove the sandbox: zkops sandbox down ${name}`,
-    })
-  }
-}
-
-function rolesOf({ standalone, members, observers }: UpOptions): readonly ServerSpec['role'][] {
-  if (standalone) return ['standalone']
-  return Array.from({ length: members + observers }, (_, i) => (i < members ? 'participant' : 'observer'))
-}
-
-function freeName(takenNames: readonly string[]): string {
-  for (let n = 1; ; n++) {
-    const name = n === 1 ? 'sandbox' : `sandbox-${n}`
-    if (!takenNames.includes(name) && !existsSync(join(sandboxesDirectory(), name))) return name
-  }
-}
-
-/** Polls until all servers serve. Throws `server.start-failed` with the reason from the failing server's log. */
-export async function waitUntilServing(
-  spec: SandboxSpec,
-  { timeoutMs, progress, signal }: WaitOptions,
-): Promise<SandboxStatus> {
-  const deadline = performance.now() + timeoutMs
-  progress.start(`waiting for ${spec.servers.length} servers`, spec.servers.length)
-  for (;;) {
-    if (signal?.aborted) throw interrupted()
-    const status = await observe(spec, signal)
-    if (isServing(status) && !(await isTlsPortPending(spec, status.servers[0]!))) {
-      progress.finish()
-      return status
-    }
-
-    const timedOut = performance.now() > deadline
-    // A missing pid file does not mean that the server has exited, because it may not be written yet.
-    const hasExited = (id: number): boolean => !processesOf(spec, [id]).every(isRunning)
-    const exitedServer = status.servers.find(({ id, state }) => state === 'down' && hasExited(id))
-    if (exitedServer !== undefined) throw await startFailure(spec, exitedServer, 'exited during startup')
-    if (timedOut) {
-      const server =
-        status.servers.find(({ state }) => state === 'starting' || state === 'looking') ?? status.servers[0]!
-      throw await startFailure(spec, server, `is not serving after ${timeoutMs / 1000} s (${server.state})`)
-    }
-
-    progress.update(status.servers.filter(({ state }) => state !== 'starting' && state !== 'down').length)
-    await sleep(POLL_MS)
-  }
-}
-
-async function startFailure(
-  { name }: SandboxSpec,
-  { id, logFile }: SandboxServer,
-  problem: string,
-): Promise<ZkopsError> {
-  return new ZkopsError('server.start-failed', `server ${id} of ${name} ${problem}`, { hint: await logReason(logFile) })
-}
-
-/** Returns the last error lines of a server's log, or its last lines if there are no errors. */
-async function logReason(logFile: string): Promise<string> {
-  const lines = (await textOrEmpty(logFile)).trimEnd().split('\n')
-  const errorLines = lines.filter((line) => ERROR_LINE.test(line))
-  return (errorLines.length > 0 ? errorLines : lines).slice(-SHOWN_LOG_LINES).join('\n')
 }
 
 /** Starts a server without waiting for it. Does nothing if it is already running. */
@@ -270,35 +147,4 @@ export async function down(spec: SandboxSpec, { keepData }: { readonly keepData:
     await removeFiles(spec)
   }
   await removeState(spec.name)
-}
-
-const processesOf = (spec: SandboxSpec, ids: readonly number[]): readonly ProcessIdentity[] =>
-  serversWithIds(spec, ids).flatMap((server) => identityOf(spec, server) ?? [])
-
-function serversWithIds(spec: SandboxSpec, ids: readonly number[]): readonly ServerSpec[] {
-  return spec.servers.filter(({ id }) => ids.includes(id))
-}
-
-function launch(java: string, spec: SandboxSpec, server: ServerSpec): void {
-  const { directory, config, pidFile, logFile, jvmFlags } = serverFiles(spec, server)
-  // Remove the stale pid file of an earlier run.
-  rmSync(pidFile, { force: true })
-  restoreMembership(spec, server)
-  spawnServer({
-    cwd: directory,
-    pidFile,
-    logFile,
-    command: [
-      java,
-      // Configure both loggers, because the one in use depends on the release and the distribution.
-      `-Dlog4j.configuration=file:${join(directory, 'log4j.properties')}`,
-      `-Dlogback.configurationFile=${join(directory, 'logback.xml')}`,
-      ...sharedJvmFlags(spec),
-      ...ownJvmFlags(existsSync(jvmFlags) ? readFileSync(jvmFlags, 'utf8') : ''),
-      '-cp',
-      (server.upgraded ?? spec).classPath.join(':'),
-      'org.apache.zookeeper.server.quorum.QuorumPeerMain',
-      config,
-    ],
-  })
 }

@@ -9,12 +9,13 @@
 import { rm } from 'node:fs/promises'
 import type { Role } from '../config/verdict/server-line.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { kill, serversToAwait, startInBackground, type WaitOptions, waitUntilServing } from './ensemble.ts'
+import { kill, serversToAwait, startInBackground, type WaitOptions } from './ensemble.ts'
 import { currentSetting, serverFiles, writeServerFiles } from './files.ts'
 import { newServers } from './new-servers.ts'
 import { observe, type SandboxStatus } from './observe.ts'
 import { isAtLeast } from './releases.ts'
 import { findSandbox, listSandboxes, type SandboxSpec, type ServerSpec, withLock, writeState } from './state.ts'
+import { waitUntilServing } from './wait.ts'
 
 /** Throws `usage` if the sandbox does not support dynamic reconfiguration, and `server.start-failed`. */
 export async function join({ name }: SandboxSpec, role: Role, options: WaitOptions): Promise<SandboxStatus> {

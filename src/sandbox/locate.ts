@@ -1,10 +1,10 @@
 /* Finds a runnable ZooKeeper release, or installs one. */
 
-import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
+import { findDebianInstallation } from './debian.ts'
 import { cacheDirectory } from './directories.ts'
 import { installRelease, releaseDirectory } from './install.ts'
 import { requireJava } from './programs.ts'
@@ -37,24 +37,24 @@ export interface LocateOptions {
 export async function locate(options: LocateOptions): Promise<Installation> {
   const defaultHome = options.version === undefined ? process.env.ZOOKEEPER_HOME : undefined
   const home = options.home ?? defaultHome
-  if (home !== undefined && home !== '') {
-    // A requested version must name either the exact release in the home directory or its release line.
-    const installation = await readHomeInstallation(resolve(home))
-    if (
-      options.version !== undefined &&
-      ![installation.version, lineOf(installation.version)].includes(options.version)
-    ) {
-      throw new ZkopsError('usage', `${home} contains ZooKeeper ${installation.version}, not ${options.version}`)
-    }
-    await requireJava(installation.version)
-    return installation
-  }
+  if (home !== undefined && home !== '') return locateInHome(home, options.version)
 
   const version = resolveRelease(options.version ?? DEFAULT_RELEASE)
   await requireJava(version)
   const debian = await findDebianInstallation()
   if (debian?.version === version) return debian
   return cachedInstallation(version, await installRelease(version, options))
+}
+
+/** A requested version must name either the exact release in the home directory or its release line. */
+async function locateInHome(home: string, requestedVersion: string | undefined): Promise<Installation> {
+  const installation = await readHomeInstallation(resolve(home))
+  const { version } = installation
+  if (requestedVersion !== undefined && ![version, lineOf(version)].includes(requestedVersion)) {
+    throw new ZkopsError('usage', `${home} contains ZooKeeper ${version}, not ${requestedVersion}`)
+  }
+  await requireJava(version)
+  return installation
 }
 
 /** Lists the installations in the cache, ZOOKEEPER_HOME and Debian's packages. */
@@ -89,29 +89,4 @@ async function readHomeInstallation(home: string): Promise<Installation> {
   }
   const message = `${home} is not a ZooKeeper installation: no zookeeper-X.Y.Z.jar in it or in its lib directory`
   throw new ZkopsError('input.zookeeper-home', message, { file: home })
-}
-
-const DEBIAN_JAR_DIRECTORY = '/usr/share/java'
-/** The jars on the class path of Debian's start script, and the others that its server needs. */
-const DEBIAN_CLASS_PATH_JARS = [
-  /^zookeeper(-jute)?\.jar$/,
-  /^slf4j-(api|log4j12|reload4j)\.jar$/,
-  /^(reload4j|log4j-1\.2|logback-classic|logback-core)\.jar$/,
-  /^netty(-.*)?\.jar$/,
-  /^(metrics-core3?|snappy-java|commons-cli|commons-io|jline2?)\.jar$/,
-  /^jetty9?-.*\.jar$/,
-  /^jackson-(core|databind|annotations)\.jar$/,
-  /^(servlet-api(-3\.1)?|jakarta-servlet-api|javax.servlet-api)\.jar$/,
-  /^(spotbugs|audience)-annotations\.jar$/,
-]
-
-const isOnDebianClassPath = (name: string): boolean => DEBIAN_CLASS_PATH_JARS.some((jar) => jar.test(name))
-
-/** Debian's libzookeeper-java, if it is installed. */
-async function findDebianInstallation(): Promise<Installation | undefined> {
-  const names = await readdir(DEBIAN_JAR_DIRECTORY).catch(() => [])
-  const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)\.jar$/.exec(name)?.[1]).find(Boolean)
-  if (version === undefined || !existsSync(join(DEBIAN_JAR_DIRECTORY, 'zookeeper.jar'))) return undefined
-  const classPath = names.filter(isOnDebianClassPath).map((name) => join(DEBIAN_JAR_DIRECTORY, name))
-  return { version, source: 'debian', location: DEBIAN_JAR_DIRECTORY, classPath }
 }
