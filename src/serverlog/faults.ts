@@ -1,25 +1,18 @@
-/* Records the faults of the servers in one stream: symptoms, failed starts and exits. */
+/*
+ * Records the state changes and faults of the servers in one stream as events. A run is one server process. A fault is
+ * a failed start, an exit, or a symptom in a running server. Repeated records of a fault are merged into one event.
+ */
 
 import { getOrInsert } from '../support/group.ts'
-import { addressText } from './address.ts'
 import type { Advice } from './advice/advice.ts'
-import { adviceFor } from './advice/index.ts'
 import type { EventStore, Series } from './event-store.ts'
 import { type LogEvent, newEvent, type Run } from './events.ts'
-import { detachedCopy, type Match, recordLines } from './evidence.ts'
-import { foreignBytes } from './foreign-bytes.ts'
-import { levelOf } from './record.ts'
-import { MAIN_THREAD_DIED } from './rules/fatal.ts'
+import type { Match } from './evidence.ts'
+import { detailsOf, isMoreSpecific, peerIn, symptomDetails, valueIn } from './fault-details.ts'
 import type { EventKind, Rule } from './rules/rule.ts'
-import { ABORT } from './rules/start.ts'
-import { MAX_ID_DIGITS, MAX_MEMBERS, type Runs } from './runs.ts'
+import { MAX_MEMBERS, type Runs } from './runs.ts'
+import { isStartFailure } from './start-failure.ts'
 
-const FATAL_KINDS: ReadonlySet<string> = new Set(['start-failed', 'fatal-error', 'out-of-memory'])
-const PEER_KINDS: ReadonlySet<EventKind> = new Set(['peer-unreachable', 'peer-unresolved', 'unlisted-peer'])
-/** The literals of the rules for the election port, such as "Invalid server id" and "unrecognized protocol version". */
-const ELECTION_PORT_LITERAL = / id$|version$/
-const LOAD_FAILED = /exiting abnormally|Unable to load database/
-const STARTING_FRAME = /at \S*(?:ZooKeeperServerMain|QuorumPeerMain)\.(?:main|runFromConfig)/
 export const EXPIRY_BURST_MS = 10_000
 /** The exit after a failed start is logged within this many lines. */
 const EXIT_LINES = 100
@@ -69,7 +62,7 @@ export class Faults {
   /** Occurrences with different `advice` are never merged. Without it, the first occurrence's advice is used. */
   symptom(run: Run, kind: EventKind, match: Match, advice: Advice | undefined): void {
     const { rule, groups, time } = match
-    if (rule.launch !== undefined || this.isStartFailure(run, match)) return this.fail(run, match)
+    if (rule.launch !== undefined || isStartFailure(run, match, this.isLaunching)) return this.fail(run, match)
     const peer = peerIn(kind, groups)
     if (peer !== undefined) run.stream.returnedPeers.delete(peer)
 
@@ -78,7 +71,7 @@ export class Faults {
     const wasMerged = this.store.merge(series, time, value)
     if (wasMerged) return
 
-    const details = this.symptomDetails(match)
+    const details = symptomDetails(match, this.caller)
     // The server has survived a fault that would have aborted its start.
     const eventKind = kind === 'start-failed' ? 'data-error' : kind
     const event = newEvent(run, eventKind, match, { ...details, peer, value })
@@ -86,18 +79,6 @@ export class Faults {
     if (advice?.variant === 'follower-silent') run.stream.departures.awaitFollower(event)
     else if (kind === 'sync-timeout' && run.state !== 'leading') event.subject = run.leader
     this.store.add(series, event)
-  }
-
-  private symptomDetails(match: Match): Details & Pick<LogEvent, 'decoded'> {
-    const { rule, groups } = match
-    const details = detailsOf(match, rule.code)
-    if (groups?.bytes === undefined) return { ...details, decoded: undefined }
-
-    // The election port first reads an id or version of eight bytes. The other ports read a length of four.
-    const isElectionPort = ELECTION_PORT_LITERAL.test(rule.literal)
-    const decoded = foreignBytes(groups.bytes, isElectionPort ? 8 : 4).description
-    const caller = isElectionPort ? this.caller : undefined
-    return { ...details, subject: details.subject ?? caller, decoded }
   }
 
   /** A failed start is logged up to three times: by the loader, by the main class and on standard error. */
@@ -133,19 +114,6 @@ export class Faults {
     Object.assign(event, detailsOf(match, match.rule.code), { value: valueIn(match.groups) })
   }
 
-  private isStartFailure({ state }: Run, match: Match): boolean {
-    const { rule, header, line } = match
-    const matchesLoggedMessage = line === header && header.isStamped
-    if (matchesLoggedMessage && !FATAL_KINDS.has(rule.kind)) return false
-    if (this.isLaunching) return true
-    const isRunning = state !== undefined && state !== 'start' && state !== 'start-failed'
-    if (isRunning) {
-      // A running member that fails to reload its data exits in the same way as one that fails at startup.
-      return rule.kind === 'start-failed' && (rule.code === 'data.heap' || LOAD_FAILED.test(header.text))
-    }
-    return abortsStartup(state, match)
-  }
-
   /** Returns the number of expiries in the current burst, including this one. */
   private countExpiry(time: number): number {
     if (Math.abs(time - this.burstStart) > EXPIRY_BURST_MS || this.burstSize === 0) {
@@ -168,51 +136,4 @@ export class Faults {
 function exitTime({ header, time }: Match): number {
   const isTruncated = !header.isStamped && time % SECOND_MS === 0
   return isTruncated ? time + SECOND_MS - 1 : time
-}
-
-/** Whether a record is fatal for a run that has not finished starting, or whose state is unknown. */
-function abortsStartup(state: Run['state'], match: Match): boolean {
-  const { rule, header } = match
-  if (rule.kind === 'start-failed') {
-    const isAborted = !header.isStamped || rule.code === 'data.heap' || ABORT.test(header.text)
-    if (isAborted) return true
-  }
-  // The main thread of a standalone server keeps running after startup, and can throw an OutOfMemoryError later.
-  if (rule.kind === 'out-of-memory') return state !== undefined || LOAD_FAILED.test(header.text)
-  if (MAIN_THREAD_DIED.test(header.text)) return true
-
-  // A quorum member continues to start without its AdminServer.
-  const isSurvivable = rule.code === 'diagnose.admin-port-in-use'
-  // A trace whose first line was cut off still shows that the main class threw it.
-  const isBare = !isSurvivable && levelOf(header.text) === undefined
-  if (isBare && recordLines(match).some((text) => STARTING_FRAME.test(text))) return true
-  // A failed snapshot write logs the same message at startup and later.
-  return LOAD_FAILED.test(header.text) || (state !== undefined && ABORT.test(header.text))
-}
-
-function peerIn(kind: EventKind, groups: Match['groups']): number | undefined {
-  if (!PEER_KINDS.has(kind) || groups?.subject === undefined) return undefined
-  return Number(groups.subject.slice(0, MAX_ID_DIGITS))
-}
-
-type Details = Pick<LogEvent, 'code' | 'advice' | 'subject'>
-
-function detailsOf(match: Match, code: string | undefined): Details {
-  const text = recordLines(match).join('\n')
-  const advice = adviceFor(code, text)
-  const subject = advice?.subject?.exec(text)?.[1] ?? match.groups?.address
-  return { code: advice?.code ?? code, advice, subject: subject && detachedCopy(addressText(subject)) }
-}
-
-/** Whether a later record improves on a failure that has only the generic code, by another code or by a reason. */
-function isMoreSpecific({ code, advice }: Details, failure: LogEvent): boolean {
-  if (failure.code !== 'diagnose.start-failed') return false
-  const isVague = failure.advice === undefined || failure.advice.variant === 'no-reason'
-  if (code !== failure.code) return true
-  return isVague && advice !== undefined && advice.variant !== 'no-reason'
-}
-
-/** The duration or length in a message, or the number of transactions by which a client is ahead. */
-function valueIn(groups: Match['groups']): number {
-  return groups?.seen === undefined ? Number(groups?.value ?? 0) : Number(groups.seen) - Number(groups.own)
 }

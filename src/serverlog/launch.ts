@@ -1,7 +1,8 @@
 /* The output of start scripts and of the Java launcher, which comes before the first log record. */
 import type { Match } from './evidence.ts'
-import { isBanner, isContinuation, type LogLine } from './layout.ts'
+import type { LogLine } from './layout.ts'
 import { isServerText, levelOf } from './record.ts'
+import { isBanner, isContinuation } from './record-boundary.ts'
 import type { Rule } from './rules/rule.ts'
 
 const MAX_LINES = 60

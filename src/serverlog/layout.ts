@@ -14,7 +14,7 @@
 import { attempt } from '../support/errors.ts'
 import { OPENING_BRACE, TAB } from './ascii.ts'
 import type { Prefixes } from './prefixes.ts'
-import { isFrame, levelOf } from './record.ts'
+import { syslogDate, type YearOf } from './syslog-date.ts'
 import { clockAt, log4jClock, offsetOf } from './timestamps.ts'
 
 export interface LogLine {
@@ -30,8 +30,6 @@ export interface LogLine {
   readonly isStamped: boolean
 }
 
-const MONTHS = 'JanFebMarAprMayJunJulAugSepOctNovDec'
-const MONTH_NAME_LENGTH = 3
 const QUARTER_HOUR_MS = 900_000
 const MAX_OFFSET_MS = 14 * 3_600_000
 /** A larger value is not a plausible time in milliseconds. */
@@ -49,44 +47,14 @@ const ZONED_PREFIX = new RegExp(`^(?<time>${ISO})(?<zone>${ZONE}) (?:std(?:out|e
 const SYSLOG_PREFIX = new RegExp(
   String.raw`^(?<month>[A-Z][a-z]{2}) +(?<day>\d\d?) (?<time>\d\d:\d\d:\d\d(?:\.\d+)?) ${PROCESS}`,
 )
-/** A syslog line whose message starts with the server's timestamp. Captures the year and the month. */
-const DATED_SYSLOG = /^[A-Z][a-z]{2} +\d\d? \S+ \S+ \S+: \[?(\d{4})-(\d\d)-\d\d[T ]/m
 const JOURNAL_FULL_PREFIX = new RegExp(String.raw`^[A-Z][a-z]{2} (?<time>${ISO}) (?<zone>\S+) ${PROCESS}`)
 /** The server's timestamp, which may follow a file name and line number from grep, and a level. */
 const STAMP = new RegExp(
   String.raw`^(?:[^\s\d]\S{0,200}?[:-]|\s*)(?:\d+[:-])?(?:\[?[A-Z]{4,5} *\]? +)?\[?(${ISO})(${ZONE})?`,
 )
 const SHORT_YEAR = /^(\d\d)\/(\d\d)\/(\d\d) (\d\d:\d\d:\d\d) /
-const CONTINUATION =
-  /^(?:\s|#011|\\t|#(?: |$)|at \S+\(|\.\.\. \d|Caused by|Suppressed|[\w.$]*(?:Exception|Error)(?::|\s*$))/
-const BANNER = /^\s*(?:(?:ZooKeeper )?JMX enabled|Using config: )/
 const PREFIX_TIME = new RegExp(`(${ISO})(${ZONE})`)
 const LEADING_LEVEL = /^ *(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL) /
-
-/** Infers the year of a syslog timestamp, which omits it, from the month (0 to 11). */
-export type YearOf = (month: number) => number
-
-/**
- * Assumes that syslog timestamps begin at most a month before the first server timestamp in `text`. If there is no
- * server timestamp, the year is `fallback`.
- */
-export function syslogYears(text: string, fallback: number): YearOf {
-  let hasSearched = false
-  let firstDate: RegExpExecArray | null = null
-  return (month) => {
-    if (!hasSearched) {
-      firstDate = DATED_SYSLOG.exec(text)
-      hasSearched = true
-    }
-    if (firstDate === null) return fallback
-
-    // These count the months since January of the year 0.
-    const firstMonth = 12 * Number(firstDate[1]) + (Number(firstDate[2]) - 1)
-    const earliestMonth = firstMonth - 1
-    // The first year in which `month` is not before the earliest month.
-    return Math.ceil((earliestMonth - month) / 12)
-  }
-}
 
 export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): LogLine {
   // The common lines skip the patterns of the wrappers: a record that starts with the server's timestamp, and a stack
@@ -120,12 +88,6 @@ function parseWrapped(raw: string, yearOf: YearOf, prefixes: Prefixes | undefine
   return isOwnTime ? { ...line, text: line.text.trimStart(), isStamped: true } : line
 }
 
-/** Formats the date of a syslog timestamp as YYYY-MM-DD. */
-function syslogDate(monthName: string, day: number, yearOf: YearOf): string {
-  const monthIndex = MONTHS.indexOf(monthName) / MONTH_NAME_LENGTH
-  return `${yearOf(monthIndex)}-${pad(monthIndex + 1)}-${pad(day)}`
-}
-
 /** Strips a custom prefix that follows the wrapper or replaces it. */
 function stripCustomPrefix(
   tag: string,
@@ -147,26 +109,6 @@ function joinTags(prefixTag: string, wrapperTag: string): string {
   if (prefixTag === '') return wrapperTag
   if (wrapperTag === '') return prefixTag
   return `${prefixTag} ${wrapperTag}`
-}
-
-/** Whether a line belongs to the record above it, as the lines of a stack trace do. */
-export function isContinuation({ text, isStamped }: LogLine): boolean {
-  return !isStamped && CONTINUATION.test(text)
-}
-
-/** Whether a line starts a record of its own although it looks like a continuation of the line above. */
-export function startsRecord(line: LogLine, above: LogLine): boolean {
-  // The JVM prints a fatal error as a block of comments.
-  if (/^#(?: |$)/.test(line.text)) return !above.text.startsWith('#')
-  // The JVM prints this line itself before it dumps the heap, and no INFO record has such an exception.
-  if (line.text.startsWith('java.lang.OutOfMemoryError') && levelOf(above.text) === 'info') return true
-  // An exception directly below a stack trace is a new one that was printed without a logger.
-  return isBanner(above) || (/^[\w.$]+(?::|$)/.test(line.text) && isFrame(above.text))
-}
-
-/** Whether a line is part of the startup banner of zkServer.sh. */
-export function isBanner({ text }: LogLine): boolean {
-  return BANNER.test(text)
 }
 
 /** Prefers the server's timestamp, and infers its UTC offset from the wrapper's timestamp if that has one. */
@@ -216,8 +158,4 @@ function parseJson(raw: string): LogLine | undefined {
   const fullText = trace === undefined ? message : `${message}\n${trace}`
   const utcClock = Math.abs(time) < MAX_TIME_MS ? Math.floor(time) : Number.NaN
   return parseServerLayout(tag, fullText, utcClock, 0)
-}
-
-function pad(value: number): string {
-  return String(value).padStart(2, '0')
 }

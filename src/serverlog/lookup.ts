@@ -1,4 +1,7 @@
-/* Finds the code for a pasted message. */
+/*
+ * Finds the code for a pasted message. The message is first scanned as if it were a log. If that yields no fault, it is
+ * compared with the routine messages, with known fragments and with the errors of clients.
+ */
 
 import type { FindingExplanation } from '../support/finding.ts'
 import { addressText } from './address.ts'
@@ -7,11 +10,13 @@ import { adviceFor } from './advice/index.ts'
 import { EventStore } from './event-store.ts'
 import type { LogEvent } from './events.ts'
 import { SERVER_LOG_FINDINGS } from './findings.ts'
+import { WITHOUT_CONTEXT } from './message-fragments.ts'
+import { EXCEPTION_NAME, normalizeMessage } from './pasted-message.ts'
 import { scanLog } from './read.ts'
 import { readerOf } from './readers.ts'
-import { causeExcerpt, deepestCause, isClientText, isServerText } from './record.ts'
+import { causeExcerpt, deepestCause, isServerText } from './record.ts'
 import { type ClientFault, clientFaultOf, dialedIn } from './rules/client.ts'
-import { LITERALS, RULES } from './rules/index.ts'
+import { RULES } from './rules/index.ts'
 import { QUIET_SERVER, routineOf } from './rules/routine.ts'
 
 export interface MessageCode {
@@ -35,61 +40,11 @@ const ONE_EXPIRY: MessageCode = {
   },
 }
 
-/**
- * Messages that the rules match only in the context of a log, or that do not produce events. The first matching row
- * applies. Its first code is explained, and any others are offered as alternatives.
- */
-const WITHOUT_CONTEXT: readonly (readonly [pattern: RegExp, code: string, ...alternatives: string[]])[] = [
-  [
-    /Unreasonable length/i,
-    'log.length',
-    'data.record-oversized',
-    'data.snapshot-oversized',
-    'diagnose.oversized-packet',
-  ],
-  [/multiRead (?:operation count|response size)/i, 'server.bad-arguments'],
-  [/Len error/i, 'diagnose.oversized-packet'],
-  [/Too many connections/i, 'diagnose.connection-limit'],
-  [/Refusing session request|client must try another server/i, 'diagnose.client-ahead'],
-  [/Expiring session/i, 'diagnose.session-expiry'],
-  [/adversely effect operation latency/i, 'diagnose.slow-fsync'],
-  [/CRC corruption|mismatching magic headers|Invalid Datatree|Invalid snapshot/i, 'data.snapshot-failed'],
-  [/Last transaction was partial/i, 'log.torn-tail', 'log.end-mark'],
-  [/\(hig?h?estZxid\) >/i, 'data.repeated'],
-  [/Something is broken/i, 'data.no-snapshot'],
-  [/Cannot assign requested address/i, 'diagnose.bind-failed'],
-  [/UnknownHostException|Unresolved ?address|Address unresolved/i, 'diagnose.peer-unresolved', 'client.unresolved'],
-  [/Read timed out/i, 'diagnose.sync-timeout'],
-  [/Notification time out|not currently serving requests|ZooKeeperServer not running/i, 'diagnose.no-leader'],
-  [/Unable to run quorum server/i, 'diagnose.start-failed'],
-  [/Problem starting AdminServer/i, 'diagnose.admin-port-in-use', 'diagnose.port-in-use'],
-  [
-    /Error processing \S+|(?:dataDir|clientPort|tickTime|initLimit|syncLimit) is not set|does not have the form/i,
-    'data.config',
-  ],
-  [/^\s*(?:java\.io\.)?EOFException(?:: null)?\s*$/i, 'log.empty', 'log.header-short', 'diagnose.leader-lost'],
-]
-
-const EXCEPTION_NAME = /(?<![\w.$])[\w.$]*\w(?:Exception|Error)\b/g
-/** The exceptions of the JDK and Netty, which ZooKeeper itself logs. */
-const PLATFORM_EXCEPTION =
-  /^(?:java\.(?:net|io|nio|lang|util|security)|javax\.(?:net|security)|sun|io\.netty)\.|^(?:Annotated)?(?:Connect|Socket|UnknownHost|NoRoute|Unresolved|Closed|Bind|EOF|IO|OS|SSL|Runtime|Timeout)\w*$/
 const PROBLEM_LEVEL = /\b(?:WARN|WARNING|ERROR|SEVERE|FATAL)\b/
-const NAMES_ZOOKEEPER = /keeper|\bzk|:(?:2181|2281|2888|3888)\b/i
-const NETWORK_ERROR =
-  /Connection (?:refused|reset)|(?:Connection|Operation|Read) timed out|No route to host|Network is unreachable|Broken pipe|Unresolved ?address|getaddrinfo|Too many connections|Address already in use|\b\w*(?:Connect|ConnectTimeout|NoRouteToHost|UnknownHost|Bind|SSL\w*)Exception/gi
-
-/** Removes generic network errors from a message that names another library's exception and not ZooKeeper. */
-function withoutForeignErrors(text: string): string {
-  if (isServerText(text) || isClientText(text) || NAMES_ZOOKEEPER.test(text)) return text
-  const isForeign = text.match(EXCEPTION_NAME)?.some((name) => !PLATFORM_EXCEPTION.test(name))
-  return isForeign ? text.replace(NETWORK_ERROR, '') : text
-}
 
 /** Undefined for an unknown message. */
 export async function codeOfServerMessage(message: string): Promise<MessageCode | undefined> {
-  const singleSpaced = message.replace(/ {2,}/g, ' ')
-  const text = normalizeLiterals(withoutForeignErrors(singleSpaced))
+  const text = normalizeMessage(message)
   const event = await mostSpecificEvent(text)
   if (event === undefined || isAmbiguousLength(event, text)) return codeWithoutEvent(text)
   return codeOfEvent(event, text)
@@ -127,16 +82,6 @@ function codeWithoutEvent(text: string): MessageCode | undefined {
   const excerptCode = routineExcerpt(lines)
   if (excerptCode !== undefined) return excerptCode
   return QUIET_SERVER.test(text) ? ROUTINE : undefined
-}
-
-/** Restores the case and spacing of the rules' literals in a message that was retyped or wrapped. */
-function normalizeLiterals(message: string): string {
-  let text = message
-  for (const literal of LITERALS) {
-    const pattern = literal.replace(/[.$]/g, '\\$&').replaceAll(' ', '\\s+')
-    text = text.replace(new RegExp(pattern, 'gi'), () => literal)
-  }
-  return text
 }
 
 /** An excerpt without exceptions is routine if all of its warnings and errors are. */

@@ -1,8 +1,11 @@
-/* Assigns the streams and events of all logs to members, and orders the events in time. */
+/*
+ * Builds the history of an ensemble from its scanned logs. A stream is the lines of one file that have the same origin,
+ * such as a pod. Each member gets the facts (such as its version and directories) and the events of all its streams.
+ */
 
-import { type Facts, isState, type LogEvent, type Stream } from './events.ts'
-import { signatureOf } from './record.ts'
-import { isLog, isServerId, Roster, SUPERVISOR } from './roster.ts'
+import type { Facts, LogEvent, Stream } from './events.ts'
+import { isLog, isServerId, Roster } from './roster.ts'
+import { assignEvents, compareTimes } from './timeline.ts'
 import { isLaterOrUnknown } from './timestamps.ts'
 
 export interface Member extends Omit<Facts, 'votes'> {
@@ -38,10 +41,6 @@ export interface History {
   readonly end: number
 }
 
-/** The lines of one start that go to different files are written within this time. */
-const SAME_START_MS = 1000
-/** The number of earlier events that are searched for a copy. */
-const MAX_COPY_DISTANCE = 1000
 /** The members apply a membership change within this time of each other. */
 const RECONFIG_MS = 5000
 const NOT_IN_TIMELINE = -1
@@ -64,7 +63,7 @@ export function historyOf(
     // Without an owner, `memberOf` creates a client, which is then listed even if it has no events.
     if (!roster.owners.has(stream)) roster.memberOf(stream, undefined)
   }
-  const events = assignEvents(withoutStderrEchoes(logEvents).sort(compareEvents), roster, clientStreams)
+  const events = assignEvents(logEvents, roster, clientStreams)
 
   // So far, only facts and events have created members. A pasted routine message yields neither, so its server is
   // created here.
@@ -114,58 +113,6 @@ function mergeFacts(roster: Roster): void {
   }
 }
 
-/** An unknown time (NaN) comes first. */
-function compareTimes(a: number, b: number): number {
-  return (a || 0) - (b || 0)
-}
-
-function withoutStderrEchoes(logEvents: readonly LogEvent[]): LogEvent[] {
-  // Standard error repeats the last message of a failed start, without a time, and is often a separate file.
-  const hasTimedFailure = logEvents.some(({ kind, time }) => kind === 'start-failed' && !Number.isNaN(time))
-  const isEcho = ({ time, text }: LogEvent): boolean =>
-    hasTimedFailure && Number.isNaN(time) && text.endsWith('exiting abnormally')
-  return logEvents.filter((event) => !isEcho(event))
-}
-
-/** Adds each event to its member, and returns the timeline of all members. */
-function assignEvents(
-  sortedEvents: readonly LogEvent[],
-  roster: Roster,
-  clientStreams: ReadonlySet<Stream>,
-): MemberEvent[] {
-  const timeline: MemberEvent[] = []
-  for (const event of sortedEvents) {
-    const { stream } = event.run
-    const owner = roster.ownerOf(event)
-    const isFromServer = owner !== undefined
-    if (!isFromServer) {
-      if (!clientStreams.has(stream) || !isRelevantToClient(event)) continue
-      reclassifyForClient(event)
-    }
-    // Of systemd's own lines, only the exits describe the server.
-    if (SUPERVISOR.test(stream.tag) && event.kind !== 'exited') continue
-    appendEvent(timeline, roster.memberOf(stream, owner, event), event)
-  }
-  return timeline
-}
-
-/** Adds an event to the timeline and to its member, unless it repeats or continues an earlier event. */
-function appendEvent(timeline: MemberEvent[], member: Member, event: LogEvent): void {
-  if (isCopyFromOtherFile(event, member.events)) return
-  const previousState = member.states.at(-1)
-  if (continuesPrevious(event, previousState)) {
-    // systemd reports the OOM killer and the exit on separate lines, so the cause is copied to the recorded exit.
-    if (event.advice?.variant === 'oom-killer' && previousState!.kind === 'exited') previousState!.advice = event.advice
-    return
-  }
-
-  const memberEvent = Object.assign(event, { member, order: timeline.length })
-  timeline.push(memberEvent)
-  member.events.push(memberEvent)
-  if (isState(event.kind)) member.states.push(memberEvent)
-  if (event.until > member.lastTime || Number.isNaN(member.lastTime)) member.lastTime = event.until
-}
-
 /** A membership change also closes connections, so only the departures after the last change are returned. */
 function collectDepartures(streams: readonly Stream[], servers: readonly Member[], roster: Roster): MemberEvent[] {
   const reconfiguredAt = Math.max(...streams.map(({ departures }) => departures.reconfiguredAt))
@@ -177,48 +124,4 @@ function collectDepartures(streams: readonly Stream[], servers: readonly Member[
     }
   }
   return memberEvents
-}
-
-function isRelevantToClient({ run, kind, code }: LogEvent): boolean {
-  if (run.isClient || kind === 'unknown-error') return true
-  // An exit is ignored, because zkCli.sh exits with 1 after a failed command.
-  return code !== undefined && kind !== 'unknown-warning' && kind !== 'exited'
-}
-
-/** Server rules do not apply to an application's own records, so its errors are counted as unknown errors. */
-function reclassifyForClient(event: LogEvent): void {
-  if (event.run.isClient || event.kind === 'unknown-error') return
-  const subject = signatureOf(event.text)
-  Object.assign(event, { kind: 'unknown-error', code: 'diagnose.unknown-error', advice: undefined, subject })
-}
-
-/** Events without a time come first, in the order of their lines. */
-function compareEvents(a: LogEvent, b: LogEvent): number {
-  const fileA = a.run.stream.file
-  const fileB = b.run.stream.file
-  const byTime = compareTimes(a.time, b.time)
-  if (byTime !== 0) return byTime
-  if (fileA === fileB) return a.line - b.line
-  return fileA < fileB ? -1 : 1
-}
-
-/** A server often writes the same record to its console output and to its log file. */
-function isCopyFromOtherFile(event: LogEvent, earlierEvents: readonly LogEvent[]): boolean {
-  const oldest = Math.max(0, earlierEvents.length - MAX_COPY_DISTANCE)
-  for (let i = earlierEvents.length - 1; i >= oldest && earlierEvents[i]!.time === event.time; i--) {
-    const { kind, text, run } = earlierEvents[i]!
-    if (kind === event.kind && text === event.text && run.stream.file !== event.run.stream.file) return true
-  }
-  return false
-}
-
-/** Whether an event continues the previous start, start failure or exit, whose lines can span several logs. */
-function continuesPrevious({ kind, code, time, run }: LogEvent, previousState: LogEvent | undefined): boolean {
-  // A start that systemd did not attempt is not part of the preceding exit.
-  if (kind === 'exited' && code === 'diagnose.start-failed') return false
-  if (kind === 'exited') return previousState?.kind === 'exited' || previousState?.kind === 'start-failed'
-
-  const isStartOrFailure = kind === 'start' || kind === 'start-failed'
-  if (!isStartOrFailure || previousState?.kind !== kind) return false
-  return previousState.run.stream.file !== run.stream.file && time - previousState.time < SAME_START_MS
 }

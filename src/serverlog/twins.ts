@@ -5,28 +5,38 @@ import { isState, type LogEvent, type Run } from './events.ts'
 const ZONE_STEP_MS = 900_000
 /** Logs are compared pairwise. If one id has more logs than this, they are all attributed to one server. */
 const MAX_LOGS = 64
+const MAX_RUNS = 64
 
 /** Groups the logs that share a server id by the server that wrote them. Returns the log keys of each server. */
 export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): readonly (readonly Key[])[] {
   if (logs.size < 2 || logs.size > MAX_LOGS) return [[...logs.keys()]]
-  const summaries = new Map([...logs].map(([key, events]) => [key, summarizeLog(events)]))
-  const servers: Key[][] = []
-  for (const [key, log] of summaries) {
-    const summariesFor = (serverKeys: readonly Key[]): readonly Summary[] =>
-      serverKeys.map((logKey) => summaries.get(logKey)!)
-    // A log joins a server with whose logs it is compatible, preferably one that has logged the same event. If there is
-    // no compatible server, the log comes from a further one.
-    const compatibleServers = servers.filter((serverKeys) =>
-      summariesFor(serverKeys).every((other) => areCompatible(log, other)),
-    )
-    const serverWithCopy = compatibleServers.find((serverKeys) =>
-      summariesFor(serverKeys).some((other) => haveCommonEvent(log, other)),
-    )
-    const server = serverWithCopy ?? compatibleServers[0]
-    if (server === undefined) servers.push([key])
-    else server.push(key)
+
+  const servers: Server<Key>[] = []
+  for (const [key, events] of logs) {
+    const log = summarizeLog(events)
+    const server = findWriter(log, servers)
+    if (server === undefined) {
+      servers.push({ keys: [key], logs: [log] })
+    } else {
+      server.keys.push(key)
+      server.logs.push(log)
+    }
   }
-  return servers
+  return servers.map(({ keys }) => keys)
+}
+
+/** Finds a server whose logs do not contradict this one, preferably one that has logged the same event. */
+function findWriter<Key>(log: Summary, servers: readonly Server<Key>[]): Server<Key> | undefined {
+  const isCompatible = ({ logs }: Server<Key>): boolean => logs.every((other) => areCompatible(log, other))
+  const sharesEvent = ({ logs }: Server<Key>): boolean => logs.some((other) => haveCommonEvent(log, other))
+  const candidates = servers.filter(isCompatible)
+  return candidates.find(sharesEvent) ?? candidates[0]
+}
+
+/** The logs that have been attributed to one server so far. */
+interface Server<Key> {
+  readonly keys: Key[]
+  readonly logs: Summary[]
 }
 
 interface Summary {
@@ -53,7 +63,7 @@ function summarizeLog(events: readonly LogEvent[]): Summary {
     marks,
     exactKeys: new Set(marks.map(({ kind, time }) => exactKey(kind, time))),
     roughKeys: new Set(marks.map(({ kind, time }) => roughKey(kind, time))),
-    runs: [...runsWithState].slice(-MAX_LOGS),
+    runs: [...runsWithState].slice(-MAX_RUNS),
     isStamped: events.every(({ run }) => run.stream.isStamped),
   }
 }

@@ -4,8 +4,10 @@
  */
 
 import { CARRIAGE_RETURN, OPENING_BRACE } from './ascii.ts'
-import { isContinuation, type LogLine, parseLine, startsRecord, syslogYears, type YearOf } from './layout.ts'
+import { type LogLine, parseLine } from './layout.ts'
 import type { Prefixes } from './prefixes.ts'
+import { isContinuation, startsRecord } from './record-boundary.ts'
+import { syslogYears, type YearOf } from './syslog-date.ts'
 
 /** Longer lines are cut. No rule needs more, and patterns then take bounded time. */
 const MAX_LINE_BYTES = 4096

@@ -2,8 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { isBanner, type LogLine, parseLine } from '../../../serverlog/layout.ts'
+import { type LogLine, parseLine } from '../../../serverlog/layout.ts'
 import { isFrame, isServerText, levelOf } from '../../../serverlog/record.ts'
+import { isBanner } from '../../../serverlog/record-boundary.ts'
 import { QUIET_SERVER } from '../../../serverlog/rules/routine.ts'
 import { withoutPid } from '../../../serverlog/scanner.ts'
 import type { Bundle } from './bundle.ts'

@@ -1,8 +1,9 @@
 /* Gives each line of a log its time and level. */
 
 import { utf8 } from '../../../net/remote/frame.ts'
-import { isContinuation, type LogLine, parseLine, startsRecord } from '../../../serverlog/layout.ts'
+import { type LogLine, parseLine } from '../../../serverlog/layout.ts'
 import { levelOf } from '../../../serverlog/record.ts'
+import { isContinuation, startsRecord } from '../../../serverlog/record-boundary.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { TimeZone } from '../../../support/time-zone.ts'
 import { ownRecords } from '../collect/own-records.ts'
