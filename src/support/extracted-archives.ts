@@ -59,29 +59,36 @@ export function extractedArchiveOf(path: string): ExtractedArchive | undefined {
 /** Matches from the start of a zkops command to the end of the JSON string that contains it. */
 const COMMAND_IN_JSON = /zkops [^"\\]*(?:\\.[^"\\]*)*/g
 
-const ENCODINGS = {
-  text: (path: string): string => path,
-  json: (path: string): string => JSON.stringify(path).slice(1, -1),
-  html: (path: string): string => path.replace(/[&<>"'\\]/g, (char) => `&#${char.charCodeAt(0)};`),
+const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1)
+const escapeHtml = (text: string): string => text.replace(/[&<>"'\\]/g, (char) => `&#${char.charCodeAt(0)};`)
+
+/**
+ * Rewrites temporary paths as ARCHIVE/PATH, a form that read-only commands accept, or as a member's own paths. For text
+ * output, it also collects the notes for `temporaryNameNotes`.
+ */
+export function withArchivePaths(output: string, syntax: 'text' | 'json' | 'html' = 'text'): string {
+  if (syntax === 'json') return withDisplayNames(output.replace(COMMAND_IN_JSON, rewriteJsonCommand), escapeJson)
+  if (syntax === 'html') return withDisplayNames(applyRewrites(output), escapeHtml)
+
+  const text = applyRewrites(output, (note) => notesToPrint.add(note))
+  for (const [directory, note] of notesByDirectory) {
+    if (text.includes(directory)) notesToPrint.add(note)
+  }
+  return withDisplayNames(text, (path) => path)
 }
 
-/** Rewrites temporary paths as ARCHIVE/PATH, a form that read-only commands accept, or as a member's own paths. */
-export function withArchivePaths(output: string, syntax: keyof typeof ENCODINGS = 'text'): string {
-  const encode = ENCODINGS[syntax]
-  const addNote = (note: string): void => {
-    if (syntax === 'text') notesToPrint.add(note)
-  }
-  const rewriteAll = (original: string): string =>
-    rewrites.reduce((result, rewrite) => rewrite(result, addNote), original)
-  const rewriteInJson = (command: string): string => {
-    if (!hasTemporaryPath(command)) return command
-    return attempt(() => encode(rewriteAll(JSON.parse(`"${command}"`)))) || command
-  }
+function applyRewrites(output: string, addNote: (note: string) => void = () => {}): string {
+  return rewrites.reduce((text, rewrite) => rewrite(text, addNote), output)
+}
 
-  let text = syntax === 'json' ? output.replace(COMMAND_IN_JSON, rewriteInJson) : rewriteAll(output)
-  for (const [directory, note] of notesByDirectory) {
-    if (syntax === 'text' && text.includes(directory)) notesToPrint.add(note)
-  }
+/** The rewrites expect plain text, so the command is unescaped for them. It is kept as it is if that fails. */
+function rewriteJsonCommand(command: string): string {
+  if (!hasTemporaryPath(command)) return command
+  return attempt(() => escapeJson(applyRewrites(JSON.parse(`"${command}"`)))) || command
+}
+
+function withDisplayNames(output: string, encode: (path: string) => string): string {
+  let text = output
   // The replacement is a function, so that a `$` in a name is not expanded.
   for (const [directory, name] of displayNames) text = text.replaceAll(encode(directory), () => encode(name))
   return text
