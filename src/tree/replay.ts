@@ -9,16 +9,12 @@
  */
 
 import type { DigestBlock } from '../formats/snapshot/trailer.ts'
-import { txnAt } from '../formats/txnlog/decode.ts'
-import { pathsOf, textOf } from '../formats/txnlog/filter.ts'
 import { DIGEST_VERSION } from '../formats/txnlog/ops.ts'
-import { batchOf, type RecordBatch, recordOffset, zxidAt } from '../formats/txnlog/scan.ts'
-import { adoptCharset, explainMismatch, judgeSnapshotMismatch, type MismatchCause } from './digest.ts'
-import { type Ignored, REPLAY, type ReplayStart, type ReplayState, type TreeKernel } from './kernel/tree-kernel.ts'
+import type { RecordBatch } from '../formats/txnlog/scan.ts'
+import { adoptCharset, judgeSnapshotMismatch, type MismatchCause } from './digest.ts'
+import type { Ignored, ReplayStart, ReplayState, TreeKernel } from './kernel/tree-kernel.ts'
+import { ReplayVerifier } from './replay-verifier.ts'
 import type { Tree } from './tree.ts'
-
-/** Testing the causes scans the whole tree, so it stops after this many failed attempts. */
-const MAX_FAILED_EXPLANATIONS = 32
 
 /** The transaction at which the digests stopped matching. */
 export interface Mismatch {
@@ -67,12 +63,7 @@ export interface Replay {
   proof(): ReplayProof
 }
 
-function firstPathInRecord(batch: RecordBatch, i: number): string | null {
-  const path = pathsOf(txnAt(batch, i).body).find((candidate) => candidate !== null)
-  return path ? textOf(path) : null
-}
-
-interface SnapshotDigestCheck {
+export interface SnapshotDigestCheck {
   /** The digest of a fuzzy snapshot, which is compared when the replay reaches its zxid. */
   readonly awaitedDigest: ReplayStart['awaited']
   /** Null unless the digest belongs to the snapshot's own zxid. */
@@ -101,88 +92,22 @@ function checkSnapshotDigest(
 /** `snapshotZxid` comes from the snapshot's name. `digest` is its digest section, or null if it has none. */
 export function startReplay(tree: Tree, snapshotZxid: bigint, digest: DigestBlock | null): Replay {
   const { kernel } = tree
-  const { awaitedDigest, resultAtStart, hasAdoptedCharset } = checkSnapshotDigest(kernel, snapshotZxid, digest)
-  const isComparedAtStart = resultAtStart !== null
-  const explained: ExplainedMismatch[] = hasAdoptedCharset ? [{ cause: 'charset', zxid: snapshotZxid }] : []
-  kernel.openReplay({ from: snapshotZxid + 1n, awaited: awaitedDigest })
+  const snapshotCheck = checkSnapshotDigest(kernel, snapshotZxid, digest)
+  kernel.openReplay({ from: snapshotZxid + 1n, awaited: snapshotCheck.awaitedDigest })
+  const verifier = new ReplayVerifier(kernel, snapshotZxid, snapshotCheck)
 
-  let firstMismatch: Mismatch | null = null
-  /** The start of the current run of mismatches, or null while the digests match. */
-  let pendingMismatch: Mismatch | null = null
-  let failedExplanations = 0
-  let everMatched = resultAtStart === 'right'
-
-  /** Suggests a harmless cause, which is confirmed only if the digests match again. Null if none is plausible. */
-  const suspectedCause = (
-    recordZxid: bigint,
-    highestEarlierZxid: bigint,
-    changesWithoutDigest: number,
-  ): MismatchCause | null => {
-    if (recordZxid <= highestEarlierZxid) return 'repeated-record'
-    // The remaining causes apply only to a tree that has never matched a digest.
-    if (everMatched) return null
-    if (changesWithoutDigest > 0) return 'undigested-history'
-    // A fuzzy snapshot already contains later transactions, so it is suspected unless its digest was compared.
-    return isComparedAtStart ? null : 'fuzzy-snapshot'
-  }
-
-  /** Ends a run of mismatches. The run counts as explained if it had a suspected cause, and as real otherwise. */
-  function onDigestsMatchAgain(recordZxid: bigint): void {
-    everMatched = true
-    if (pendingMismatch?.suspected) explained.push({ cause: pendingMismatch.suspected, zxid: pendingMismatch.zxid })
-    else if (pendingMismatch !== null) firstMismatch ??= { ...pendingMismatch, matchesAgainAt: recordZxid }
-    pendingMismatch = null
-  }
-
-  /** Handles the record at which the digests stopped matching: proves a harmless cause, or opens a pending run. */
-  function onMismatch(batch: RecordBatch, row: number, source: number, state: ReplayState): void {
-    const recordZxid = zxidAt(batch, row)
-    const actual = kernel.digest()
-    const cause =
-      failedExplanations < MAX_FAILED_EXPLANATIONS
-        ? explainMismatch(kernel, state.expected, state.highestBefore)
-        : undefined
-    if (cause !== undefined) {
-      kernel.setMatching()
-      everMatched = true
-      explained.push({ cause, zxid: recordZxid })
-      return
-    }
-    failedExplanations++
-    pendingMismatch = {
-      zxid: recordZxid,
-      path: firstPathInRecord(batch, row),
-      source,
-      offset: recordOffset(batch, row),
-      expected: state.expected,
-      actual,
-      matchesAgainAt: null,
-      suspected: suspectedCause(recordZxid, state.highestBefore, state.undigested),
-    }
-  }
-
-  /** Handles the record at which the digests stopped matching, or matched again. */
-  function onStop(batch: RecordBatch, row: number, source: number, state: ReplayState): void {
-    // The replay may have grown the tree's memory, which detaches the views of the batch, so they are recreated.
-    const currentBatch = batchOf({ kernel: kernel.log, base: batch.base }, batch.header, batch.count)
-    if (state.stop === REPLAY.recovered) onDigestsMatchAgain(zxidAt(currentBatch, row))
-    else onMismatch(currentBatch, row, source, state)
+  function judgeSnapshotDigest(state: ReplayState): ReplayProof['snapshotDigest'] {
+    if (digest === null) return 'none'
+    if (digest.zxid <= 0n) return 'empty'
+    if (digest.zxid < snapshotZxid) return 'older'
+    const result = snapshotCheck.resultAtStart ?? state.snapshotDigest
+    if (result !== 'wrong') return result
+    const matchedCount = state.compared - state.mismatches
+    return judgeSnapshotMismatch(matchedCount, verifier.firstUnexplained !== null)
   }
 
   return {
-    apply(batch, source, row = 0, end = batch.count) {
-      let nextRow = row
-      while (nextRow < end) {
-        const comparedBefore = kernel.state().compared
-        nextRow = kernel.replay(nextRow, end, batch.base, source)
-        const state = kernel.state()
-        // The digests before the one that stopped the call matched, unless a run of mismatches is still open.
-        const stoppingDigests = state.stop === REPLAY.done ? 0 : 1
-        const matchedCount = state.compared - comparedBefore - stoppingDigests
-        if (matchedCount > 0 && pendingMismatch === null) everMatched = true
-        if (state.stop !== REPLAY.done) onStop(batch, nextRow - 1, source, state)
-      }
-    },
+    apply: (batch, source, row = 0, end = batch.count) => verifier.apply(batch, source, row, end),
     proof() {
       const state = kernel.state()
       return {
@@ -192,25 +117,12 @@ export function startReplay(tree: Tree, snapshotZxid: bigint, digest: DigestBloc
         txns: state.applied,
         checked: state.compared,
         mismatches: state.mismatches,
-        firstMismatch: firstMismatch ?? pendingMismatch,
-        explained,
-        snapshotDigest: judgeSnapshotDigest(state.compared - state.mismatches, state.snapshotDigest),
+        firstMismatch: verifier.firstUnexplained,
+        explained: verifier.explained,
+        snapshotDigest: judgeSnapshotDigest(state),
         ignored: state.ignored,
         listMissingAt: state.listMissingAt,
       }
     },
-  }
-
-  function judgeSnapshotDigest(
-    matchedCount: number,
-    resultDuringReplay: 'waiting' | 'right' | 'wrong',
-  ): ReplayProof['snapshotDigest'] {
-    if (digest === null) return 'none'
-    if (digest.zxid <= 0n) return 'empty'
-    if (digest.zxid < snapshotZxid) return 'older'
-    const result = resultAtStart ?? resultDuringReplay
-    if (result !== 'wrong') return result
-    const hasUnexplainedMismatch = firstMismatch !== null || pendingMismatch !== null
-    return judgeSnapshotMismatch(matchedCount, hasUnexplainedMismatch)
   }
 }

@@ -9,34 +9,17 @@ import { plainKernel } from '../../formats/kernel/plain.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
 import { AFTER_DATA_BYTES, STAT } from '../../formats/snapshot/node.ts'
 import { DIGEST_BYTES, decodeTxn } from '../../formats/txnlog/decode.ts'
-import { DIGEST_VERSION, OP, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
-import type { Txn, TxnDigest, TxnHeader } from '../../formats/txnlog/types.ts'
+import { OP, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
+import type { Txn, TxnDigest } from '../../formats/txnlog/types.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { RULE } from '../rules.ts'
 import { plainAcls } from './plain-acls.ts'
 import { plainApply } from './plain-apply.ts'
+import { type FramedNode, frameNode, latin1, pathStop } from './plain-load.ts'
 import { type PlainNode, plainNodes, statBytesOf } from './plain-nodes.ts'
-import {
-  type Charset,
-  LOAD,
-  NO_ROW,
-  REPLAY,
-  type ReplayStart,
-  readStatAt,
-  type TreeKernel,
-  type ValueLocation,
-} from './tree-kernel.ts'
-
-type LoadStop = ReturnType<TreeKernel['loadNodes']>
-
-/** A complete znode in the read buffer. `valueLength` is -1 for null. */
-interface FramedNode {
-  readonly path: string
-  readonly valueAt: number
-  readonly valueLength: number
-  readonly aclAt: number
-}
+import { compareDigest, countApplied, replayState } from './plain-replay.ts'
+import { type Charset, NO_ROW, REPLAY, readStatAt, type TreeKernel, type ValueLocation } from './tree-kernel.ts'
 
 export function createPlainTree(): TreeKernel {
   const log = plainKernel()
@@ -70,14 +53,6 @@ export function createPlainTree(): TreeKernel {
     return end - at < DIGEST_BYTES ? null : { version: view().getInt32(at), value: view().getBigInt64(at + INT_BYTES) }
   }
 
-  /** Returns undefined if a znode with this path can be added to the tree. */
-  function pathStop(path: string): number | undefined {
-    if (path === '') return nodes.get('') === undefined ? undefined : LOAD.badPath
-    const slash = path.lastIndexOf('/')
-    if (slash < 0) return LOAD.badPath
-    return nodes.get(path.slice(0, slash)) === undefined ? LOAD.noParent : undefined
-  }
-
   function addNode(input: DataView, { path, valueAt, aclAt }: FramedNode, value: ValueLocation): void {
     const acl = input.getBigInt64(aclAt)
     const stat = readStatAt(input, aclAt, STAT)
@@ -93,29 +68,6 @@ export function createPlainTree(): TreeKernel {
     if (path === '/zookeeper/config') return
     highestZxid = [stat.czxid, stat.mzxid, stat.pzxid].reduce(maxOf, highestZxid)
     highestTimeMs = [stat.ctime, stat.mtime].reduce(maxOf, highestTimeMs)
-  }
-
-  /** Also compares the digest of a fuzzy snapshot, if it belongs to this transaction. */
-  function countApplied({ zxid, timeMs }: TxnHeader): void {
-    replay.firstZxid ??= zxid
-    replay.applied++
-    replay.highestBefore = replay.lastZxid
-    replay.lastZxid = maxOf(zxid, replay.lastZxid)
-    replay.lastTimeMs = timeMs
-    if (replay.awaited?.zxid !== zxid) return
-    replay.snapshotDigest = replay.awaited.value === nodes.digest() ? 'right' : 'wrong'
-    replay.awaited = null
-  }
-
-  function compareDigest(type: number, digest: TxnDigest | null): void {
-    // Sessions and errors have negative types.
-    if (digest === null && type > 0) replay.undigested++
-    if (digest?.version !== DIGEST_VERSION) return
-    replay.compared++
-    replay.expected = digest.value
-    replay.matching = digest.value === nodes.digest()
-    if (replay.matching) replay.undigested = 0
-    else replay.mismatches++
   }
 
   const nodeOf = (row: number): PlainNode => nodes.byRow(row)
@@ -138,7 +90,7 @@ export function createPlainTree(): TreeKernel {
       for (let at = from; ; ) {
         const node = frameNode(log.bytes(), input, at, to, limit)
         if ('stop' in node) return node
-        const stop = pathStop(node.path)
+        const stop = pathStop(nodes, node.path)
         if (stop !== undefined) return { stop, at }
         addNode(input, node, { length: node.valueLength, source, offset: base + node.valueAt })
         at = node.aclAt + AFTER_DATA_BYTES
@@ -158,13 +110,13 @@ export function createPlainTree(): TreeKernel {
         const txn = decodeTxn(log.bytes(), payloadAt, end)
         if (replay.firstZxid === null && txn.header.zxid < replay.from) continue
         apply.txn(txn, (data) => ({ length: data.length, source, offset: base + data.byteOffset }))
-        countApplied(txn.header)
+        countApplied(replay, nodes, txn.header)
         // A fuzzy snapshot is ahead of the log until the zxid of its own digest, so no digest can match before that.
         if (replay.awaited !== null) continue
 
         // The replay returns to its caller whenever the digests begin or cease to match.
         const wasMatching = replay.matching
-        compareDigest(txn.header.type, trailingDigest(txn, payloadAt, end))
+        compareDigest(replay, nodes, txn.header.type, trailingDigest(txn, payloadAt, end))
         if (replay.matching === wasMatching) continue
         replay.stop = replay.matching ? REPLAY.recovered : REPLAY.mismatch
         return i + 1
@@ -228,50 +180,9 @@ export function createPlainTree(): TreeKernel {
   }
 }
 
-function frameNode(bytes: Uint8Array, view: DataView, at: number, to: number, limit: number): FramedNode | LoadStop {
-  if (to - at < INT_BYTES) return { stop: LOAD.needMore, at }
-  const pathLength = view.getUint32(at)
-  if (pathLength > limit) return { stop: LOAD.badLength, at }
-  const pathEnd = at + INT_BYTES + pathLength
-  if (pathEnd > to) return { stop: LOAD.needMore, at }
-  const path = latin1(bytes.subarray(at + INT_BYTES, pathEnd))
-  // The root is stored with an empty path, and "/" marks the end of the znodes.
-  if (path === '/') return { stop: LOAD.end, at: pathEnd }
-
-  const valueAt = pathEnd + INT_BYTES
-  if (valueAt > to) return { stop: LOAD.needMore, at }
-  const valueLength = view.getInt32(pathEnd)
-  // The length -1 means null. Any other negative length exceeds the limit when it is read as unsigned.
-  if (valueLength !== -1 && valueLength >>> 0 > limit) return { stop: LOAD.badLength, at: pathEnd }
-  const aclAt = valueAt + Math.max(0, valueLength)
-  if (aclAt + AFTER_DATA_BYTES > to) return { stop: LOAD.needMore, at }
-  return { path, valueAt, valueLength, aclAt }
-}
-
 function copyTo({ buffer, byteOffset }: DataView, at: number, bytes: Uint8Array): void {
   new Uint8Array(buffer, byteOffset + at).set(bytes)
 }
 
-function replayState({ from, awaited }: ReplayStart) {
-  return {
-    from,
-    awaited,
-    matching: true,
-    stop: REPLAY.done as number,
-    firstZxid: null as bigint | null,
-    lastZxid: from - 1n,
-    highestBefore: from - 1n,
-    lastTimeMs: 0n,
-    applied: 0,
-    compared: 0,
-    mismatches: 0,
-    undigested: 0,
-    expected: 0n,
-    snapshotDigest: 'waiting' as 'waiting' | 'right' | 'wrong',
-  }
-}
-
 const lastName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
-const latin1 = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'))
