@@ -1,8 +1,10 @@
 /* The disk usage of a tree: bytes and znodes by prefix and by depth, and the largest and widest znodes. */
+
 import { INT_BYTES } from '../formats/jute/sizes.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import type { Count } from '../support/json-types.ts'
 import { levelsOf, requireFound, type SubtreeSizes, type TreeSource } from './source.ts'
+import { topEntries } from './top-entries.ts'
 
 export interface Usage {
   readonly path: string
@@ -74,14 +76,18 @@ export async function lazyDiskUsage(
   const largest = topZnodes(sizes, top ?? TOP, sizes.dataBytes)
   return {
     ...usageAt(sizes, sizes.root, depth, top ?? Number.POSITIVE_INFINITY),
-    levels: [...levelsOf(sizes)].map(({ from, to }, depth) => {
-      let dataBytes = 0
-      for (let i = from; i < to; i++) dataBytes += sizes.dataBytes(i)
-      return { depth, nodes: to - from, dataBytes }
-    }),
-    largest: largest.map(({ number: znodeNumber, value }) => ({ path: sizes.path(znodeNumber), dataBytes: value })),
+    levels: usageByLevel(sizes),
+    largest: largest.map(({ znodeNumber, value }) => ({ path: sizes.path(znodeNumber), dataBytes: value })),
     widest: widestParents(sizes, top ?? TOP),
   }
+}
+
+function usageByLevel(sizes: SubtreeSizes): DiskUsage['levels'] {
+  return [...levelsOf(sizes)].map(({ from, to }, depth) => {
+    let dataBytes = 0
+    for (let i = from; i < to; i++) dataBytes += sizes.dataBytes(i)
+    return { depth, nodes: to - from, dataBytes }
+  })
 }
 
 /**
@@ -96,17 +102,17 @@ function usageAt(sizes: SubtreeSizes, znodeNumber: number, depth: number, top: n
     for (let child = firstChild[znodeNumber]!; child < firstChild[znodeNumber + 1]!; child++) children.push(child)
   }
 
-  // Sort by bytes, then by znode count. `splice` then removes all but the first `top` from `largestChildren`.
-  const largestChildren = children.sort((a, b) => dataBytes[b]! - dataBytes[a]! || nodes[b]! - nodes[a]! || a - b)
-  const omittedChildren = largestChildren.splice(top)
+  // Sort by bytes, then by znode count, and keep only the first `top`.
+  children.sort((a, b) => dataBytes[b]! - dataBytes[a]! || nodes[b]! - nodes[a]! || a - b)
+  const omittedChildren = children.splice(top)
   function* childUsages(): Generator<LazyUsage> {
-    for (const child of largestChildren) yield usageAt(sizes, child, depth - 1, top)
+    for (const child of children) yield usageAt(sizes, child, depth - 1, top)
   }
   return {
     path: sizes.path(znodeNumber),
     nodes: nodes[znodeNumber]!,
     dataBytes: dataBytes[znodeNumber]!,
-    children: largestChildren.length === 0 ? [] : { [Symbol.iterator]: childUsages },
+    children: children.length === 0 ? [] : { [Symbol.iterator]: childUsages },
     omitted: {
       children: omittedChildren.length,
       nodes: omittedChildren.reduce((sum, child) => sum + nodes[child]!, 0),
@@ -119,7 +125,7 @@ function usageAt(sizes: SubtreeSizes, znodeNumber: number, depth: number, top: n
 export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
   const { firsts: firstChild } = sizes
   const topParents = topZnodes(sizes, top, (i) => firstChild[i + 1]! - firstChild[i]!)
-  return topParents.map(({ number: i, value }) => {
+  return topParents.map(({ znodeNumber: i, value }) => {
     // Jute writes a length before the list and before each name.
     let listBytes = INT_BYTES
     for (let child = firstChild[i]!; child < firstChild[i + 1]!; child++) {
@@ -131,30 +137,12 @@ export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
 
 /** The `top` znodes of the subtree by a positive `measure`, highest first. Ties keep the earlier znode. */
 function topZnodes(sizes: SubtreeSizes, top: number, measure: (znodeNumber: number) => number) {
-  const ranking = topEntries<{ readonly number: number; readonly value: number }>(top)
+  const ranking = topEntries<{ readonly znodeNumber: number; readonly value: number }>(top)
   for (const { from, to } of levelsOf(sizes)) {
     for (let i = from; i < to; i++) {
       const value = measure(i)
-      if (value > ranking.minimum()) ranking.put(value, { number: i, value })
+      if (value > ranking.minimum()) ranking.put(value, { znodeNumber: i, value })
     }
   }
   return ranking.all()
-}
-
-/** Collects the `limit` entries with the highest positive values. Ties keep the earlier entry. */
-export function topEntries<T>(limit: number) {
-  const ranking: { readonly value: number; readonly entry: T }[] = []
-  let minValue = 0
-  return {
-    /** The value that a new entry must exceed. */
-    minimum: () => minValue,
-    put(value: number, entry: T) {
-      const at = ranking.findIndex((ranked) => ranked.value < value)
-      ranking.splice(at === -1 ? ranking.length : at, 0, { value, entry })
-      if (ranking.length > limit) ranking.pop()
-      // A full ranking admits only values above its last one. With a limit of 0, it admits none.
-      if (ranking.length === limit) minValue = ranking.at(-1)?.value ?? Number.POSITIVE_INFINITY
-    },
-    all: () => ranking.map(({ entry }) => entry),
-  }
 }

@@ -3,44 +3,20 @@
  * pass all other tests, in one sequential pass over each file.
  */
 
-import { isUtf8 } from 'node:buffer'
-import { aclPattern, byReference } from '../formats/snapshot/filter.ts'
-import { NODE_KINDS, type NodeKind, nodeKind } from '../formats/snapshot/node.ts'
-import { textOf } from '../formats/txnlog/filter.ts'
+import { NODE_KINDS, type NodeKind } from '../formats/snapshot/node.ts'
 import { checkAmbiguousId } from '../support/id64.ts'
-import { pathGlob } from '../support/path-glob.ts'
 import { pipelined } from '../support/pipelined.ts'
 import { plural } from '../support/plural.ts'
 import { warn } from '../support/warn.ts'
+import { cheapTest, type FindCriteria } from './find-criteria.ts'
 import { isAbsent, requireFound, type Scan, type TreeSource, type Znode } from './source.ts'
-import { compileMatcher, type Matcher } from './value-matcher.ts'
+import { filterByValue } from './value-filter.ts'
+import { compileMatcher } from './value-matcher.ts'
 
 export type { NodeKind }
 export const KINDS = NODE_KINDS
 
-export interface FindCriteria {
-  /** The root of the subtree to search. */
-  readonly below: string
-  readonly path?: string | undefined
-  readonly kind?: readonly NodeKind[] | undefined
-  readonly owner?: bigint | undefined
-  /** The hexadecimal interpretation of an owner that was specified without 0x. */
-  readonly ownerHexReading?: bigint | undefined
-  readonly acl?: string | undefined
-  readonly minBytes?: number | undefined
-  readonly maxBytes?: number | undefined
-  /** Compared with the mtime. */
-  readonly olderThan?: Date | undefined
-  readonly newerThan?: Date | undefined
-  /** A regular expression that must match part of the value, decoded as UTF-8. */
-  readonly data?: string | undefined
-  readonly limit?: number | undefined
-}
-
-const BATCH_VALUES = 1000
-const BATCH_CHARS = 1 << 20
-/** The first bytes of gzip, zlib, zstd and Snappy streams, in hexadecimal. */
-const COMPRESSED = /^(1f8b08|78(01|5e|9c|da)|28b52ffd|82534e41)/
+const BATCH_ZNODES = 1000
 
 /** Sorted by path. Throws the errors of `requireFound`, and `usage` for an invalid or slow regular expression. */
 export async function* findZnodes(source: TreeSource, criteria: FindCriteria): AsyncGenerator<Znode> {
@@ -60,8 +36,8 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
     const isStillSorted = sorted && matches === undefined
     const sortedNodes = isStillSorted ? matchingNodes : sortByPath(scan, matchingNodes)
     const count = Math.min(remaining, sortedNodes.length)
-    for (let from = 0; from < count; from += BATCH_VALUES) {
-      yield sortedNodes.slice(from, Math.min(count, from + BATCH_VALUES)).map((node) => scan.znode(node))
+    for (let from = 0; from < count; from += BATCH_ZNODES) {
+      yield sortedNodes.slice(from, Math.min(count, from + BATCH_ZNODES)).map((node) => scan.znode(node))
     }
     remaining -= count
     if (remaining === 0) break
@@ -103,63 +79,6 @@ function sortByPath(scan: Scan, nodes: readonly unknown[]): readonly unknown[] {
     .map((node) => ({ node, path: scan.path(node) }))
     .sort(byPath)
     .map(({ node }) => node)
-}
-
-/** Tests every criterion except `data`. */
-export function cheapTest<Handle>(
-  source: Pick<TreeSource, 'acls'>,
-  scan: Pick<Scan<Handle>, 'owner' | 'dataBytes' | 'aclRef' | 'mtime' | 'path'>,
-  criteria: FindCriteria,
-): (node: Handle) => boolean {
-  const { owner, minBytes, maxBytes, olderThan, newerThan } = criteria
-  const kinds = criteria.kind === undefined ? undefined : new Set(criteria.kind)
-  const wantedOwner = owner === undefined ? undefined : BigInt.asIntN(64, owner)
-  const glob = criteria.path === undefined ? undefined : pathGlob(criteria.path)
-  const matchesAcl = criteria.acl === undefined ? undefined : byReference(aclPattern(criteria.acl))
-  const hasTimeFilter = olderThan !== undefined || newerThan !== undefined
-  const hasSizeFilter = minBytes !== undefined || maxBytes !== undefined
-  const minMtime = newerThan?.getTime()
-  const maxMtime = olderThan?.getTime()
-
-  function matchesOwner(node: Handle): boolean {
-    if (wantedOwner !== undefined && scan.owner(node) !== wantedOwner) return false
-    return kinds === undefined || kinds.has(nodeKind(scan.owner(node)))
-  }
-
-  return (node) => {
-    if (!matchesOwner(node)) return false
-    if (hasSizeFilter && isOutside(scan.dataBytes(node), minBytes, maxBytes)) return false
-    if (matchesAcl !== undefined && !matchesAcl(source.acls, scan.aclRef(node))) return false
-    if (hasTimeFilter && isOutside(Number(scan.mtime(node)), minMtime, maxMtime)) return false
-    return glob === undefined || glob(scan.path(node))
-  }
-}
-
-function isOutside(value: number, min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY): boolean {
-  return value < min || value > max
-}
-
-async function filterByValue(scan: Scan, nodes: readonly unknown[], matches: Matcher, onCompressed: () => void) {
-  const matchingNodes: unknown[] = []
-  let batch: { readonly node: unknown; readonly text: string }[] = []
-  let chars = 0
-  const matchBatch = () => {
-    const texts = batch.map(({ text }) => text)
-    const results = matches(texts, (i) => scan.path(batch[i]!.node))
-    for (const [i, { node }] of batch.entries()) if (results[i]) matchingNodes.push(node)
-    batch = []
-    chars = 0
-  }
-  for await (const { index, bytes } of scan.values(nodes)) {
-    if (bytes === null) continue
-    if (!isUtf8(bytes) && COMPRESSED.test(Buffer.from(bytes.subarray(0, 4)).toString('hex'))) onCompressed()
-    const text = textOf(bytes)
-    batch.push({ node: nodes[index], text })
-    chars += text.length
-    if (batch.length >= BATCH_VALUES || chars >= BATCH_CHARS) matchBatch()
-  }
-  matchBatch()
-  return matchingNodes
 }
 
 /**

@@ -16,7 +16,7 @@ import { openInput, type TreeLocation } from '../../input/open.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import { checkAmbiguousId } from '../../support/id64.ts'
 import { pathGlob } from '../../support/path-glob.ts'
-import type { FindCriteria } from '../../znodes/find.ts'
+import type { FindCriteria } from '../../znodes/find-criteria.ts'
 
 /** The selectable kinds other than znode types. */
 const OTHER_KINDS = ['header', 'session', 'node', 'digest', 'lastZxid'] as const

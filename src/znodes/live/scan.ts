@@ -1,82 +1,80 @@
-/* The Scan of a live tree: filters a sorted walk, and reads the values of the matches in batches. */
+/*
+ * Searches a subtree of a running server. A walk delivers the znodes with their stats, in batches sorted by path, and
+ * the caller's test selects among them. Values are requested separately, for the selected znodes only.
+ *
+ * A `Scan` reads the fields of a znode through a handle. Here the handle is the `Znode` itself.
+ */
 
-import { pipelined } from '../../support/pipelined.ts'
-import { isAbsent, type Scan, type Znode, znodeOf } from '../source.ts'
-import { BATCH_BYTES, BATCH_OPS } from './batches.ts'
-import type { VisitedZnode, WalkParts } from './sorted-walk.ts'
+import { type Scan, type Znode, znodeOf } from '../source.ts'
+import type { VisitedZnode } from './sorted-walk.ts'
 
-interface ScanParts extends Pick<WalkParts, 'reader' | 'real'> {
+interface LiveScanOptions {
+  /** Starts a walk of the subtree. It yields no batch if the root of the subtree does not exist. */
   readonly walk: () => AsyncIterable<readonly VisitedZnode[]>
-  /** Null if ACLs were not requested. */
-  readonly aclOf: ((path: string) => Promise<bigint>) | null
+  readonly readValues: Scan<Znode>['values']
+  /** Reads the ACL of a znode, and returns its reference in the source's ACL table. Null if ACLs are not needed. */
+  readonly readAclRef: ((path: string) => Promise<bigint>) | null
+  /** The reference that stands for an ACL that was not read. */
   readonly unknownAcl: bigint
 }
 
-const VALUE_BATCHES_IN_FLIGHT = 4
+type ZnodeTest = (znode: Znode) => boolean
 
-const ZERO_STAT: Znode['stat'] = {
+/** The ephemeralOwner of a persistent znode. */
+const NO_OWNER = 0n
+
+/** An unreadable znode is still searched, as an empty persistent leaf with this stat. */
+const UNREADABLE_STAT: Znode['stat'] = {
   czxid: 0n,
   mzxid: 0n,
   pzxid: 0n,
   ctime: 0n,
   mtime: 0n,
-  ephemeralOwner: 0n,
+  ephemeralOwner: NO_OWNER,
   version: 0,
   cversion: 0,
   aversion: 0,
 }
 
-export function liveScan({ walk, reader, real, aclOf, unknownAcl }: ScanParts): Scan<Znode> {
-  const owners = new Set<bigint>([0n])
-  const znodeAt = ({ path, stat: lazy }: VisitedZnode, aclRef: bigint): Znode => {
-    if (lazy === null) return znodeOf(path, ZERO_STAT, 0, 0, aclRef)
-    const stat = lazy.full()
-    if (stat.ephemeralOwner !== 0n) owners.add(stat.ephemeralOwner)
-    return znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
-  }
-  async function* sorted(test: (node: Znode) => boolean): AsyncGenerator<readonly Znode[]> {
+export function liveScan({ walk, readValues, readAclRef, unknownAcl }: LiveScanOptions): Scan<Znode> {
+  // The owners of all visited znodes, including those that fail the test.
+  const seenOwners = new Set<bigint>([NO_OWNER])
+
+  async function* matchesInBatches(test: ZnodeTest): AsyncGenerator<readonly Znode[]> {
     for await (const batch of walk()) {
-      const refs = aclOf === null ? null : await Promise.all(batch.map(({ path }) => aclOf(path)))
-      yield batch.map((visited, i) => znodeAt(visited, refs?.[i] ?? unknownAcl)).filter((node) => test(node))
-    }
-  }
-  return {
-    sorted,
-    async select(test) {
-      const batches: (readonly Znode[])[] = []
-      for await (const batch of sorted(test)) batches.push(batch)
-      return batches.length === 0 ? 'missing' : batches.flat()
-    },
-    hasOwner: (id) => owners.has(id),
-    path: (node) => node.path,
-    owner: (node) => node.stat.ephemeralOwner,
-    dataBytes: (node) => node.dataBytes ?? 0,
-    mtime: (node) => node.stat.mtime,
-    aclRef: (node) => node.aclRef,
-    znode: (node) => node,
-    async *values(nodes) {
-      const read = ({ from, to }: Range) => reader.values(nodes.slice(from, to).map(({ path }) => real(path)))
-      for await (const [{ from }, values] of pipelined(ranges(nodes), read, VALUE_BATCHES_IN_FLIGHT)) {
-        for (const [i, data] of values.entries()) yield { index: from + i, bytes: isAbsent(data) ? null : data }
+      const aclRefs = readAclRef === null ? null : await Promise.all(batch.map(({ path }) => readAclRef(path)))
+      const znodes = batch.map((visited, i) => toZnode(visited, aclRefs?.[i] ?? unknownAcl))
+      for (const { stat } of znodes) {
+        if (stat.ephemeralOwner !== NO_OWNER) seenOwners.add(stat.ephemeralOwner)
       }
-    },
-  }
-}
-
-interface Range {
-  readonly from: number
-  readonly to: number
-}
-
-/** Consecutive znodes whose values fit in one reply. */
-function* ranges(nodes: readonly Znode[]): Generator<Range> {
-  for (let from = 0; from < nodes.length; ) {
-    let to = from + 1
-    for (let bytes = nodes[from]!.dataBytes ?? 0; to < nodes.length && to - from < BATCH_OPS; to++) {
-      bytes += nodes[to]!.dataBytes ?? 0
-      if (bytes > BATCH_BYTES) break
+      yield znodes.filter((znode) => test(znode))
     }
-    yield { from, to }
-    from = to
   }
+
+  async function allMatches(test: ZnodeTest): Promise<readonly Znode[] | 'missing'> {
+    const batches: (readonly Znode[])[] = []
+    for await (const batch of matchesInBatches(test)) batches.push(batch)
+    // An existing subtree yields at least one batch, even if nothing in it matches.
+    return batches.length === 0 ? 'missing' : batches.flat()
+  }
+
+  return {
+    sorted: matchesInBatches,
+    select: allMatches,
+    hasOwner: (sessionId) => seenOwners.has(sessionId),
+    path: (znode) => znode.path,
+    owner: (znode) => znode.stat.ephemeralOwner,
+    dataBytes: (znode) => znode.dataBytes ?? 0,
+    mtime: (znode) => znode.stat.mtime,
+    aclRef: (znode) => znode.aclRef,
+    znode: (znode) => znode,
+    values: readValues,
+  }
+}
+
+function toZnode({ path, stat: lazyStat }: VisitedZnode, aclRef: bigint): Znode {
+  const isUnreadable = lazyStat === null
+  if (isUnreadable) return znodeOf(path, UNREADABLE_STAT, 0, 0, aclRef)
+  const stat = lazyStat.full()
+  return znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
 }

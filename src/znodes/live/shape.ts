@@ -1,24 +1,15 @@
-/* Batched reads of selected znodes in a live tree: the shape of a pruned subtree, and values by path. */
+/*
+ * Reads the shape of a live subtree: its paths and stats, without values. Znodes are numbered level by level, so the
+ * children of znode n have the consecutive numbers from `firsts[n]` up to `firsts[n + 1]`.
+ */
 
-import type { LazyStat } from '../../net/client/session.ts'
 import { pipelined } from '../../support/pipelined.ts'
 import { baseName, childPath } from '../../support/znode-path.ts'
-import {
-  type Absent,
-  childCreateCount,
-  isAbsent,
-  type PathValue,
-  type Skip,
-  type TreeShape,
-  type Znode,
-  znodeOf,
-} from '../source.ts'
+import { childCreateCount, type Skip, type TreeShape, type Znode, znodeOf } from '../source.ts'
 import { BATCH_OPS } from './batches.ts'
+import { type BatchStat, type Pending, readBatch } from './shape-batch.ts'
+import { BATCHES_IN_FLIGHT, batchesOf } from './slices.ts'
 import type { VisitedZnode, WalkParts } from './sorted-walk.ts'
-
-const BATCHES_IN_FLIGHT = 4
-/** A parent with more children is listed in a separate request, which keeps replies small. */
-const MAX_BATCHED_CHILDREN = 16
 
 export interface ShapeParts extends WalkParts {
   readonly unknownAcl: bigint
@@ -26,60 +17,31 @@ export interface ShapeParts extends WalkParts {
   readonly onZnode: (znode: Pick<VisitedZnode, 'path' | 'stat'>, count: number) => void
 }
 
-/** A znode that its parent has listed, and that has not been read yet. */
-interface Pending {
-  readonly path: string
-  /** The number of the parent. Znodes are numbered in the order in which they are added. */
-  readonly parent: number
-  /** If true, the stat is not requested, and the znode appears as an empty leaf. */
-  readonly isNameOnly: boolean
-}
-
 /** Null if the znode is unreadable, and undefined if its stat was skipped. */
 type ShapeZnode = Znode | null | undefined
-
-/** Undefined if the stat was skipped. */
-type BatchStat = LazyStat | Absent | undefined
-
-function* batchesOf<T>(items: readonly T[], size: number): Generator<{ from: number; batch: readonly T[] }> {
-  for (let from = 0; from < items.length; from += size) yield { from, batch: items.slice(from, from + size) }
-}
 
 /** Reads level by level. Znodes that are deleted in the meantime are omitted. */
 export async function liveShape(parts: ShapeParts, start: string, skip: Skip): Promise<TreeShape | 'missing'> {
   const { limiter, unknownAcl, onZnode } = parts
-  const paths: string[] = []
-  const znodes: ShapeZnode[] = []
-  // The number of the first child of each znode. The root is 0, so its children begin at 1.
-  const firsts = [1]
+  const shape = new ShapeBuilder()
   let nextLevel: Pending[] = [{ path: start, parent: 0, isNameOnly: false }]
 
   function addZnode({ path, parent }: Pending, lazyStat: BatchStat, names: readonly string[]): void {
     if (lazyStat === 'missing') return
-    // Children arrive in the order of their parents. If this is the first child of `parent`, its range starts here, and
-    // the childless znodes before `parent` get empty ranges.
-    while (firsts.length <= parent) firsts.push(paths.length)
-    const znodeNumber = paths.length
-    paths.push(path)
     if (lazyStat === undefined) {
-      znodes.push(undefined)
+      shape.add(path, parent, undefined)
       return
     }
 
-    if (lazyStat === 'unreadable') {
-      znodes.push(null)
-      onZnode({ path, stat: null }, paths.length)
-    } else {
-      const stat = lazyStat.full()
-      znodes.push(znodeOf(path, stat, stat.dataLength, stat.numChildren, unknownAcl))
-      onZnode({ path, stat: lazyStat }, paths.length)
-    }
-    queueChildren(znodeNumber, names)
+    const stat = lazyStat === 'unreadable' ? null : lazyStat
+    const znodeNumber = shape.add(path, parent, toZnode(path, stat, unknownAcl))
+    onZnode({ path, stat }, shape.size)
+    queueChildren(znodeNumber, path, names)
   }
 
-  function queueChildren(parent: number, names: readonly string[]): void {
+  function queueChildren(parent: number, parentPath: string, names: readonly string[]): void {
     for (const name of names) {
-      const path = childPath(paths[parent]!, name)
+      const path = childPath(parentPath, name)
       // `skip` returns true to omit a subtree, 'stat' to keep only the name, and false to read the znode.
       const skipMode = skip(path, names)
       if (skipMode !== true) nextLevel.push({ path, parent, isNameOnly: skipMode === 'stat' })
@@ -95,70 +57,50 @@ export async function liveShape(parts: ShapeParts, start: string, skip: Skip): P
     }
   }
 
-  if (paths.length === 0) return 'missing'
-  // The remaining znodes have no children. One extra entry ends the range of the last znode.
-  while (firsts.length <= paths.length) firsts.push(paths.length)
-  return createShape(paths, znodes, firsts)
+  return shape.size === 0 ? 'missing' : shape.finish()
 }
 
-function createShape(paths: readonly string[], znodes: readonly ShapeZnode[], firsts: readonly number[]): TreeShape {
-  return {
-    root: 0,
-    firsts,
-    path: (znodeNumber) => paths[znodeNumber]!,
-    name: (znodeNumber) => Buffer.from(baseName(paths[znodeNumber]!)),
-    dataBytes: (znodeNumber) => znodes[znodeNumber]?.dataBytes ?? 0,
-    // The owner of an unreadable znode is unknown (null). A znode whose stat was skipped counts as persistent (0).
-    owner: (znodeNumber) => (znodes[znodeNumber] === null ? null : (znodes[znodeNumber]?.stat.ephemeralOwner ?? 0n)),
-    znode: (znodeNumber) => znodes[znodeNumber] ?? null,
-    creates: (znodeNumber) => (znodes[znodeNumber] ? childCreateCount(znodes[znodeNumber]) : null),
+function toZnode(path: string, lazyStat: VisitedZnode['stat'], aclRef: bigint): Znode | null {
+  if (lazyStat === null) return null
+  const stat = lazyStat.full()
+  return znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
+}
+
+/** Numbers the znodes, which must be added level by level, and in the order of their parents. */
+class ShapeBuilder {
+  private readonly paths: string[] = []
+  private readonly znodes: ShapeZnode[] = []
+  /** The number of the first child of each znode. The root is 0, so its children begin at 1. */
+  private readonly firsts = [1]
+
+  get size(): number {
+    return this.paths.length
   }
-}
 
-/** Reads the stats and the child lists of a batch. Both are indexed by position in the batch. */
-async function readBatch(parts: WalkParts, batch: readonly Pending[]) {
-  const { reader, real: toServerPath, limiter } = parts
-  const pathsToRead = batch.filter(({ isNameOnly }) => !isNameOnly).map(({ path }) => toServerPath(path))
-  await limiter.take(pathsToRead.length)
-  const replies = pathsToRead.length === 0 ? [] : await reader.stats(pathsToRead)
-  let nextReply = 0
-  const stats = batch.map(({ isNameOnly }): BatchStat => (isNameOnly ? undefined : replies[nextReply++]!))
-  const childCounts = stats.map((stat) => (stat === undefined || isAbsent(stat) ? 0 : stat.numChildren))
-  return { stats, lists: await listChildren(parts, batch, childCounts) }
-}
-
-/** The sorted names of the children, by index in the batch. */
-async function listChildren(
-  { reader, real: toServerPath }: WalkParts,
-  batch: readonly Pending[],
-  childCounts: readonly number[],
-): Promise<ReadonlyMap<number, readonly string[]>> {
-  const parents = [...childCounts.keys()].filter((i) => childCounts[i]! > 0)
-  const wideParents = parents.filter((i) => childCounts[i]! > MAX_BATCHED_CHILDREN)
-  const groups = [parents.filter((i) => childCounts[i]! <= MAX_BATCHED_CHILDREN), ...wideParents.map((i) => [i])]
-  const lists = new Map<number, readonly string[]>()
-  await Promise.all(
-    groups.map(async (group) => {
-      const results = await reader.children(group.map((i) => toServerPath(batch[i]!.path)))
-      for (const [indexInGroup, names] of results.entries()) {
-        if (!isAbsent(names)) lists.set(group[indexInGroup]!, names.toSorted())
-      }
-    }),
-  )
-  return lists
-}
-
-/** Reads the values in batches, and yields each with the index of its path. */
-export async function* liveValues(
-  { reader, real: toServerPath, limiter }: WalkParts,
-  paths: readonly string[],
-): AsyncGenerator<PathValue> {
-  const read = async ({ batch }: { readonly batch: readonly string[] }) => {
-    await limiter.take(batch.length)
-    return reader.valuesOfAnySize(batch.map((path) => toServerPath(path)))
+  /** Returns the number of the new znode. */
+  add(path: string, parent: number, znode: ShapeZnode): number {
+    const znodeNumber = this.size
+    // The first child of `parent` starts its range. The childless znodes before `parent` get empty ranges.
+    while (this.firsts.length <= parent) this.firsts.push(znodeNumber)
+    this.paths.push(path)
+    this.znodes.push(znode)
+    return znodeNumber
   }
-  const batches = batchesOf(paths, Math.min(BATCH_OPS, limiter.batchSize))
-  for await (const [{ from }, values] of pipelined(batches, read, BATCHES_IN_FLIGHT)) {
-    for (const [i, bytes] of values.entries()) yield { index: from + i, bytes }
+
+  finish(): TreeShape {
+    const { paths, znodes, firsts } = this
+    // The remaining znodes have no children. One extra entry ends the range of the last znode.
+    while (firsts.length <= paths.length) firsts.push(paths.length)
+    return {
+      root: 0,
+      firsts,
+      path: (znodeNumber) => paths[znodeNumber]!,
+      name: (znodeNumber) => Buffer.from(baseName(paths[znodeNumber]!)),
+      dataBytes: (znodeNumber) => znodes[znodeNumber]?.dataBytes ?? 0,
+      // The owner of an unreadable znode is unknown (null). A znode whose stat was skipped counts as persistent (0).
+      owner: (znodeNumber) => (znodes[znodeNumber] === null ? null : (znodes[znodeNumber]?.stat.ephemeralOwner ?? 0n)),
+      znode: (znodeNumber) => znodes[znodeNumber] ?? null,
+      creates: (znodeNumber) => (znodes[znodeNumber] ? childCreateCount(znodes[znodeNumber]) : null),
+    }
   }
 }

@@ -13,9 +13,10 @@ import { type Absent, isAbsent, requireFound, type TreeSource, type Znode, znode
 import { absentFor, batchReader } from './batches.ts'
 import { type TreeReads, treeReads } from './reads.ts'
 import { liveScan } from './scan.ts'
-import { liveShape, liveValues, type ShapeParts } from './shape.ts'
+import { liveShape, type ShapeParts } from './shape.ts'
 import { liveSizes } from './sizes.ts'
 import { sortedWalk, type VisitedZnode } from './sorted-walk.ts'
+import { liveValues, znodeValues } from './values.ts'
 import {
   cannotSync,
   liveAcls,
@@ -109,7 +110,8 @@ export function liveTree(
     return drainChildPaths(path, nameChunks)
   }
 
-  const reader = batchReader(session)
+  const walkParts = { reader: batchReader(session), real: toServerPath, limiter }
+
   /** Notes a znode that has very many children, or that is unreadable, in which case `stat` is null. */
   const recordFindings = ({ path, stat }: { path: string; stat: Pick<ZnodeStat, 'numChildren'> | null }): void => {
     if (stat === null) unreadablePaths.add(path)
@@ -121,7 +123,7 @@ export function liveTree(
     checkStoredPath(start)
     progress.start(`znodes below ${start}`)
     try {
-      for await (const batch of sortedWalk({ reader, real: toServerPath, limiter }, start)) {
+      for await (const batch of sortedWalk(walkParts, start)) {
         batch.forEach(recordFindings)
         if (batch.some(({ index }) => index === LARGE_WALK_ZNODES)) limitHeapGrowth()
         if (batch.some(({ stat }) => (stat?.numChildren ?? 0) > LARGE_WALK_ZNODES)) limitOldSpaceGrowth()
@@ -150,7 +152,7 @@ export function liveTree(
     stat: readZnode,
     children: (path) => request(path, async (realPath) => sortedByBytes((await session.children(realPath)).names)),
     data: (path) => request(path, session.get),
-    values: (paths) => liveValues({ reader, real: toServerPath, limiter }, paths),
+    values: (paths) => liveValues(walkParts, paths),
     async shape(start, skip) {
       checkStoredPath(start)
       progress.start(`znodes below ${start}`)
@@ -158,9 +160,7 @@ export function liveTree(
         recordFindings(znode)
         progress.update(count)
       }
-      return liveShape({ reader, real: toServerPath, limiter, unknownAcl, onZnode }, start, skip).finally(() =>
-        progress.finish(),
-      )
+      return liveShape({ ...walkParts, unknownAcl, onZnode }, start, skip).finally(() => progress.finish())
     },
     async *list(parent, options) {
       const readChild = async (path: string): Promise<Znode | Absent> => {
@@ -176,9 +176,8 @@ export function liveTree(
     scan: (path, { acl } = {}) =>
       liveScan({
         walk: () => walkSorted(path),
-        reader,
-        real: toServerPath,
-        aclOf: acl ? readAclRef : null,
+        readValues: (znodes) => znodeValues(walkParts, znodes),
+        readAclRef: acl ? readAclRef : null,
         unknownAcl,
       }),
     serverPath: toServerPath,

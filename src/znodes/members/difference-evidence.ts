@@ -29,26 +29,36 @@ interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'>
  * then counts, and last the mismatch counters. The comparison must have found a difference.
  */
 export function differenceEvidence(comparison: MemberComparison, memberName?: string): DifferenceEvidence {
-  const { evidence, sampled, verdict, trees } = comparison
+  return (
+    digestEvidence(comparison, memberName) ??
+    znodeEvidence(comparison) ??
+    countsEvidence(comparison) ??
+    mismatchEvidence(comparison)
+  )
+}
+
+function digestEvidence({ evidence, sampled }: MemberComparison, memberName?: string): DifferenceEvidence | null {
   // `sampled` is the verdict from before any znodes were read.
   const anyDigestsDiffer = sampled.pairs.some((pair) => pair.by === 'digests' && pair.verdict === 'different')
   const mayCiteDigests = memberName === undefined ? anyDigestsDiffer : sampled.divergent.includes(memberName)
   const digestDifference = mayCiteDigests ? firstDigestDifference(evidence, memberName) : null
-  if (digestDifference !== null) {
-    const { zxid, digests } = digestDifference
-    return { code: 'divergence.digest', text: `the digests differ at ${hex64(zxid)}`, zxid, evidence: { digests } }
-  }
+  if (digestDifference === null) return null
+  const { zxid, digests } = digestDifference
+  return { code: 'divergence.digest', text: `the digests differ at ${hex64(zxid)}`, zxid, evidence: { digests } }
+}
 
-  if (trees !== null && trees.differing.count > 0) {
-    const { count, first: firstZnodes } = trees.differing
-    const paths = firstZnodes.map(({ path }) => path)
-    const text = `the members differ in ${znodesText(count, paths)}`
-    return { code: 'divergence.znodes', text, zxid: trees.evidence.zxid, evidence: { count } }
-  }
+function znodeEvidence({ trees }: MemberComparison): DifferenceEvidence | null {
+  if (trees === null || trees.differing.count === 0) return null
+  const { count, first: firstZnodes } = trees.differing
+  const paths = firstZnodes.map(({ path }) => path)
+  const text = `the members differ in ${znodesText(count, paths)}`
+  return { code: 'divergence.znodes', text, zxid: trees.evidence.zxid, evidence: { count } }
+}
 
+function mismatchEvidence({ verdict }: MemberComparison): DifferenceEvidence {
   const { a, b, zxid } = verdict.pairs.find((pair) => pair.verdict === 'different')!
   const text = `servers ${a} and ${b} compute different digests for new transactions`
-  return countsEvidence(comparison) ?? { code: 'divergence.mismatches', text, zxid }
+  return { code: 'divergence.mismatches', text, zxid }
 }
 
 /**
@@ -62,16 +72,21 @@ export function firstDigestDifference(
   const zxids = [...new Set(evidence.flatMap(({ digests }) => [...(digests?.keys() ?? [])]))].sort(ascending)
   for (const zxid of zxids) {
     const samplesWithDigest = evidence.filter(({ digests }) => digests?.has(zxid))
-    for (const reference of samplesWithDigest.filter(
-      (sample) => memberName === undefined || sample.name === memberName,
-    )) {
-      const digests = samplesWithDigest
-        .filter(({ line: releaseLine }) => releaseLine === reference.line)
-        .map((sample) => ({ member: sample.name, digest: sample.digests!.get(zxid)! }))
-      if (digests.some(({ digest }) => digest !== digests[0]!.digest)) return { zxid, digests }
+    for (const { name, line } of samplesWithDigest) {
+      if (memberName !== undefined && name !== memberName) continue
+      const comparableSamples = samplesWithDigest.filter((sample) => sample.line === line)
+      const difference = digestDifferenceAt(zxid, comparableSamples)
+      if (difference !== null) return difference
     }
   }
   return null
+}
+
+/** Every sample must have a digest for `zxid`. Null if they are all equal. */
+function digestDifferenceAt(zxid: bigint, samples: readonly MemberEvidence[]): DigestDifference | null {
+  const digests = samples.map((sample) => ({ member: sample.name, digest: sample.digests!.get(zxid)! }))
+  const areEqual = digests.every(({ digest }) => digest === digests[0]!.digest)
+  return areEqual ? null : { zxid, digests }
 }
 
 /** Cites the znode counts of members at the same zxid. Null if the counts show no difference. */

@@ -7,7 +7,8 @@ import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { LIMITS } from '../../support/plan-phrases.ts'
 import { compareMembers, type MemberComparison } from './compare.ts'
-import { dataFindings, treesCommand } from './findings.ts'
+import { dataFindings } from './findings.ts'
+import { treesCommand } from './remedies.ts'
 
 export interface DataRequest {
   readonly target: Target

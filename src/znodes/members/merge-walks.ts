@@ -24,12 +24,52 @@ const MAX_SHALLOW_CHILDREN = 100
 
 export const valueBytes = (znode: LiveZnode | undefined): number => znode?.data?.length ?? 0
 
-/** The walk of one member. `batch[next]` is its next znode. */
-interface WalkStream {
-  readonly batches: AsyncGenerator<LiveZnode[]>
-  batch: readonly LiveZnode[]
-  next: number
-  done: boolean
+/** A cursor in the walk of one member, which is read one batch at a time. */
+class MemberWalk {
+  readonly #member: Source['member']
+  readonly #failures: ReadFailures
+  readonly #batches: AsyncGenerator<LiveZnode[]>
+  #batch: readonly LiveZnode[] = []
+  #next = 0
+  #isDone = false
+  /** The last znode that the member failed to serve. The walk has skipped its descendants. */
+  #faultyPath: string | undefined
+
+  constructor(member: Source['member'], batches: AsyncGenerator<LiveZnode[]>, failures: ReadFailures) {
+    this.#member = member
+    this.#batches = batches
+    this.#failures = failures
+  }
+
+  get nextPath(): string | undefined {
+    return this.#batch[this.#next]?.path
+  }
+
+  get needsRefill(): boolean {
+    return !this.#isDone && this.#next === this.#batch.length
+  }
+
+  async refill(): Promise<void> {
+    if (!this.needsRefill) return
+    const result = await attempt(this.#member, this.#failures, () => this.#batches.next())
+    // `attempt` returns undefined for a member that has failed, which ends its walk.
+    this.#batch = result?.value ?? []
+    this.#next = 0
+    this.#isDone = result?.done ?? true
+  }
+
+  /** Advances past `path`, and returns the member's copy of that znode. Undefined if the copy is unknown. */
+  take(path: string): LiveZnode | undefined {
+    const hasFailed = this.#failures.has(this.#member)
+    if (this.nextPath !== path) {
+      const wasSkipped = this.#faultyPath !== undefined && isWithin(path, this.#faultyPath)
+      return hasFailed || wasSkipped ? undefined : { path, state: 'missing' }
+    }
+
+    const znode = this.#batch[this.#next++]!
+    if (znode.fault !== undefined) this.#faultyPath = path
+    return hasFailed ? undefined : znode
+  }
 }
 
 /** Yields every path that any member has, in tree order. */
@@ -39,52 +79,26 @@ export async function* mergeWalks(
   failures: ReadFailures,
 ): AsyncGenerator<Row> {
   const shallowPaths = scope.shallow ? await listShallowPaths(sources, scope.path, failures) : undefined
-  const streams = sources.map(({ connection, rate }): WalkStream => {
+  const walks = sources.map(({ member, connection, rate }) => {
     const znodes =
       shallowPaths === undefined ? walk(connection, scope.path, { rate }) : streamStats(connection, shallowPaths)
-    return {
-      batches: batchesOf(withValues(connection, znodes), valueBytes),
-      batch: [],
-      next: 0,
-      done: false,
-    }
+    return new MemberWalk(member, batchesOf(withValues(connection, znodes), valueBytes), failures)
   })
 
-  const refill = async (stream: WalkStream, i: number): Promise<void> => {
-    if (stream.done || stream.next < stream.batch.length) return
-    const result = await attempt(sources[i]!.member, failures, () => stream.batches.next())
-    // `attempt` returns undefined for a member that has failed, which ends the walk of that member.
-    stream.batch = result?.value ?? []
-    stream.next = 0
-    stream.done = result?.done ?? true
-  }
-
-  /** For each member, the last znode that it failed to serve. Its walk has skipped the descendants. */
-  const faultyPaths: (string | undefined)[] = []
   for (;;) {
-    if (streams.some(({ done, next, batch }) => !done && next === batch.length)) await Promise.all(streams.map(refill))
-    const path = nextPath(streams)
+    if (walks.some(({ needsRefill }) => needsRefill)) await Promise.all(walks.map((memberWalk) => memberWalk.refill()))
+    const path = firstPath(walks)
     if (path === undefined) return
 
-    // Each walk that is at this path advances. The other members lack the znode, unless they have failed or their walk
-    // has skipped this subtree, in which case their copy is unknown (undefined).
-    const missingZnode: LiveZnode = { path, state: 'missing' }
-    const round = streams.map((stream, i) => {
-      const znode = stream.batch[stream.next]?.path === path ? stream.batch[stream.next++]! : missingZnode
-      const isBelowFault =
-        znode === missingZnode && faultyPaths[i] !== undefined && isWithin(missingZnode.path, faultyPaths[i])
-      if (znode.fault !== undefined) faultyPaths[i] = znode.path
-      return isBelowFault || failures.has(sources[i]!.member) ? undefined : znode
-    })
+    const round = walks.map((memberWalk) => memberWalk.take(path))
     if (round.some((znode) => znode !== undefined && znode.state !== 'missing')) yield { path, round }
   }
 }
 
 /** The first path in tree order among the next znodes of the walks. */
-function nextPath(streams: readonly WalkStream[]): string | undefined {
+function firstPath(walks: readonly MemberWalk[]): string | undefined {
   let first: string | undefined
-  for (const { batch, next } of streams) {
-    const path = batch[next]?.path
+  for (const { nextPath: path } of walks) {
     if (path === undefined || path === first) continue
     if (first === undefined || comparePaths(path, first) < 0) first = path
   }

@@ -25,10 +25,10 @@ import {
   type DiskUsageOptions,
   type Omitted,
   TOP,
-  topEntries,
   type Usage,
   type WideParent,
 } from '../../../znodes/disk-usage.ts'
+import { topEntries } from '../../../znodes/top-entries.ts'
 
 /** The children of an open, listed prefix. Created with the first listed child. */
 interface Listing {
