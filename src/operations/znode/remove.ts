@@ -1,10 +1,12 @@
+/* Plans "znode rm": the deletion of a znode, of a subtree, or of those znodes in it that match the criteria. */
+
 import type { Connection } from '../../change/znodes/connection.ts'
 import { znodeFinding } from '../../change/znodes/findings.ts'
 import { type FoundZnode, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
 import { record } from '../../change/znodes/tally.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { checkAmbiguousId } from '../../support/id64.ts'
 import { plural } from '../../support/plural.ts'
 import { cheapTest, type FindCriteria } from '../../znodes/find-criteria.ts'
@@ -33,26 +35,19 @@ const ROOT_REFUSAL = 'cannot delete or empty the root znode /. Name a subtree, w
 
 export async function planRemove(connection: Connection, options: RemoveOptions): Promise<PreparedZnodes> {
   const { recursive, keepRoot, criteria } = options
-  const { below: path, limit, olderThan, newerThan, owner, ownerHexReading: _, ...rest } = criteria
-  // The key identifies the change, so that the same command continues an unfinished run.
-  // An age resolves to a different time in every run, so the key records only whether one was specified.
-  const key = { recursive, keepRoot, limit, ...rest, owner: String(owner), times: [!olderThan, !newerThan] }
+  const { below: path, limit } = criteria
+  const key = changeKey(options)
   const planning = await openPlanContext(connection, { kind: 'znode rm', path, key, limit }, options)
   const refused = path === '/' ? refusal('protected-path', ROOT_REFUSAL) : systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
 
-  const [root] = await readStats(connection, [path])
+  const root = (await readStats(connection, [path]))[0]!
   // An interrupted run may already have deleted the root.
-  if (root!.state === 'missing' && planning.resumed === undefined) throw noZnode(path)
-  const versionRefusal = otherVersionRefusal(root!, options.ifVersion)
-  if (versionRefusal !== undefined) return prepare(planning, { refused: versionRefusal })
-  const children = root!.stat?.numChildren ?? 0
-  if (!recursive && children > 0) {
-    const why = `${path} has ${children} ${children === 1 ? 'child' : 'children'}. Pass --recursive to delete the subtree`
-    return prepare(planning, { refused: refusal('has-children', why) })
-  }
+  if (root.state === 'missing' && planning.resumed === undefined) throw noZnode(path)
+  const rootRefusal = otherVersionRefusal(root, options.ifVersion) ?? childrenRefusal(root, options)
+  if (rootRefusal !== undefined) return prepare(planning, { refused: rootRefusal })
 
-  await planDeletes(planning, recursive ? walkSubtree(connection, path) : [root!], options)
+  await planDeletes(planning, recursive ? walkSubtree(connection, path) : [root], options)
   await planning.planner.finish()
   const findings = planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)
   const emptyFilter = '--data is empty, so it matches every value'
@@ -64,6 +59,21 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
       limit !== undefined && `--limit allows ${plural(limit, 'delete')} in all runs of this change.`,
     ],
   })
+}
+
+/** Identifies the change, so that the same command continues an unfinished run. */
+function changeKey({ recursive, keepRoot, criteria }: RemoveOptions): unknown {
+  const { below: _path, ownerHexReading: _hexReading, limit, olderThan, newerThan, owner, ...otherCriteria } = criteria
+  // An age resolves to a different time in every run, so the key records only whether it is absent.
+  const times = [!olderThan, !newerThan]
+  return { recursive, keepRoot, limit, ...otherCriteria, owner: String(owner), times }
+}
+
+function childrenRefusal(root: LiveZnode, { recursive, criteria }: RemoveOptions): Refusal | undefined {
+  const children = root.stat?.numChildren ?? 0
+  if (recursive || children <= 0) return undefined
+  const noun = children === 1 ? 'child' : 'children'
+  return refusal('has-children', `${criteria.below} has ${children} ${noun}. Pass --recursive to delete the subtree`)
 }
 
 /** Only matching znodes are deleted, so a znode with a non-matching child is kept. */

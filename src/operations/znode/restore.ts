@@ -1,33 +1,30 @@
+/*
+ * Plans "znode restore", which returns a live subtree to its state in an offline tree. The tree is first checked for
+ * errors and missing changes. The ancestors of the subtree are planned next, and then the subtree itself.
+ */
+
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
-import {
-  type Content,
-  type FoundZnode,
-  isEphemeral,
-  isFound,
-  type LiveZnode,
-  sameData,
-} from '../../change/znodes/model.ts'
-import { readZnode, withValues } from '../../change/znodes/read.ts'
+import { type Content, isFound } from '../../change/znodes/model.ts'
+import { readZnode } from '../../change/znodes/read.ts'
 import { counterOf, NO_SEQUENCE, sequenceOf } from '../../change/znodes/sequence.ts'
-import { record, tally, tallyText } from '../../change/znodes/tally.ts'
+import { tallyText } from '../../change/znodes/tally.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { isoTime } from '../../support/time.ts'
-import { isWithin, parentPath } from '../../support/znode-path.ts'
+import { parentPath } from '../../support/znode-path.ts'
 import type { OfflineTree } from '../../znodes/offline.ts'
 import { requireFound } from '../../znodes/source.ts'
-import { pathProblem } from '../../znodes/stream/export-format.ts'
 import { looksLikeExport } from '../../znodes/stream/export-read.ts'
 import { walkSubtree, wasUnchangedAt } from '../../znodes/stream/live.ts'
 import { aclAt, offlineRecords } from '../../znodes/stream/offline.ts'
-import { mergeByPath, type ZnodeRecord } from '../../znodes/stream/record.ts'
 import { ownerFindings } from './change/owners.ts'
 import { type ChangeOptions, openPlanContext, type PlanContext, systemRefusal } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
 import { type ValueDiff, valueDiff } from './change/value-diff.ts'
 import { EXACT_COPY } from './import.ts'
+import { restorableContent, SubtreeRestore } from './subtree-restore.ts'
 
 export interface RestoreOptions extends ChangeOptions {
   readonly path: string
@@ -67,7 +64,6 @@ export async function planRestore(connection: Connection, options: RestoreOption
 
   const { newerZnodes, keptEphemerals, changedValue } = restore
   const keptMessage = `--prune keeps ${tallyText(keptEphemerals, 'ephemeral znode')} of running sessions`
-  const time = tree.timeMs === null ? '' : ` (${isoTime(tree.timeMs)})`
   return prepare(planning, {
     base: { zxid, prune },
     diff: singleValueDiff(planning, changedValue, showSecrets),
@@ -77,12 +73,17 @@ export async function planRestore(connection: Connection, options: RestoreOption
       ...(planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)),
     ],
     notes: [
-      `${realPath} is restored to its state ${zxid === null ? 'in the snapshot' : `after ${zxid}`}${time}.`,
+      `${realPath} is restored to its state ${restorePointText(tree)}.`,
       newerZnodes.count > 0 &&
         `This keeps ${tallyText(newerZnodes)}, created since. Pass --prune to delete such znodes.`,
       realPath === '/' && `${connection.systemPath} is left out.`,
     ],
   })
+}
+
+function restorePointText({ zxid, timeMs }: OfflineTree): string {
+  const point = zxid === null ? 'in the snapshot' : `after ${hex64(zxid)}`
+  return timeMs === null ? point : `${point} (${isoTime(timeMs)})`
 }
 
 /** The plan shows the old and the new value only if that value is all that the restore writes. */
@@ -120,87 +121,6 @@ async function planAncestors(
   }
 }
 
-/** Pairs the stored znodes with the live ones, and plans the write that each needs. */
-class SubtreeRestore {
-  /** The znodes that were created since, and are kept without --prune. */
-  readonly newerZnodes = tally<string>()
-  /** The ephemeral znodes that --prune keeps. */
-  readonly keptEphemerals = tally<string>()
-  /** The first value that is overwritten. */
-  changedValue: { readonly live: FoundZnode; readonly data: Uint8Array | null } | undefined
-
-  private readonly planning: PlanContext
-  private readonly options: RestoreOptions
-  /** The latest znode of the walk that is unreadable because an earlier run has restored its ACL. */
-  private restrictedPath: string | undefined
-
-  constructor(planning: PlanContext, options: RestoreOptions) {
-    this.planning = planning
-    this.options = options
-  }
-
-  async plan(): Promise<void> {
-    const { connection, planner, observed } = this.planning
-    const { tree, path } = this.options
-    const liveZnodes = withValues(connection, walkSubtree(connection, path))
-    for await (const [storedZnode, live] of mergeByPath(
-      offlineRecords(tree, connection.real(path), path),
-      liveZnodes,
-    )) {
-      this.planning.tick()
-      if (this.isAlreadyRestored((storedZnode ?? live).path)) continue
-      if (storedZnode === undefined) {
-        await this.planExtra(live)
-        continue
-      }
-      if (storedZnode.type !== 'ephemeral') {
-        await this.planStored(storedZnode, live)
-        continue
-      }
-
-      // A stored ephemeral znode is never restored, because only its own session could create it.
-      if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, storedZnode.path)
-      else if (isFound(live) && isEphemeral(live)) await planner.keep(live)
-      else await this.planExtra(live)
-    }
-  }
-
-  /** A restrictive ACL is set last, so if an earlier run has set it, the znodes below it are complete. */
-  private isAlreadyRestored(path: string): boolean {
-    return this.restrictedPath !== undefined && isWithin(path, this.restrictedPath)
-  }
-
-  /** Plans a live znode that the stored tree lacks, or has only as an ephemeral one. */
-  private async planExtra(live: LiveZnode): Promise<void> {
-    const { planner, observed } = this.planning
-    if (live.state === 'missing') return planner.keep(live)
-    const ephemeral = isFound(live) && isEphemeral(live)
-    if (!this.options.prune) record(this.newerZnodes, live.path)
-    else if (ephemeral) record(this.keptEphemerals, live.path)
-    else if (!isFound(live) || live.unreadable) record(observed.unreadable, live.path)
-    else return planner.remove(live)
-    return planner.keep(live)
-  }
-
-  private async planStored(storedZnode: ZnodeRecord, live: LiveZnode | undefined): Promise<void> {
-    const { planner, observed, earlier } = this.planning
-    const content = contentOf(this.options.tree, storedZnode)
-    if (live === undefined || live.state === 'missing') return planner.create(storedZnode.path, content)
-    if (!isFound(live) || live.unreadable) {
-      if (earlier.hasRestrictiveAcl(live.path)) this.restrictedPath = live.path
-      else record(observed.unreadable, live.path)
-      return planner.keep(live)
-    }
-    if (isEphemeral(live)) {
-      record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
-      return planner.keep(live)
-    }
-
-    if (!sameData(content.data, live.data)) this.changedValue ??= { live, data: content.data }
-    return planner.update(live, content)
-  }
-}
-
 /** Restoring from an inconsistent or incomplete tree would write wrong data, and --prune would delete valid znodes. */
 function unverifiedRefusal({ tree, accept }: RestoreOptions, whyOutdated: string | undefined): Refusal | undefined {
   const cause = tree.findings.find(({ severity }) => severity === 'error')?.message ?? whyOutdated
@@ -219,17 +139,10 @@ async function outdatedReason(connection: Connection, { tree, path }: RestoreOpt
   return isCurrent ? undefined : `${reach.why}; they may lack changes to ${path}`
 }
 
-function contentOf(tree: OfflineTree, stored: ZnodeRecord): Content {
-  if (!stored.acl?.length) throw tree.error(stored.path, 'unreadable')
-  const problem = pathProblem(stored.path)
-  if (problem !== undefined) throw new ZkopsError('input.malformed', `cannot restore a znode: ${problem}`)
-  return stored as Content
-}
-
 /** A missing ancestor is recreated as it was, without its other children. */
 async function storedParent(tree: OfflineTree, path: string): Promise<Content> {
   const { type, ttlMs, aclRef, stat, children } = requireFound(tree, path, await tree.stat(path))
   const data = requireFound(tree, path, await tree.data(path))
   const counter = { value: counterOf({ cversion: stat.cversion, numChildren: children }) }
-  return contentOf(tree, { path, type, ttlMs: ttlMs ?? undefined, data, acl: aclAt(tree, aclRef), counter })
+  return restorableContent(tree, { path, type, ttlMs: ttlMs ?? undefined, data, acl: aclAt(tree, aclRef), counter })
 }

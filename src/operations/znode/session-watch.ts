@@ -2,13 +2,14 @@
 
 import type { LiveSession } from '../../ensemble/session.ts'
 import type { Outage } from '../../net/client/outage.ts'
-import type { OnEvent, Session, ZnodeStat } from '../../net/client/session.ts'
-import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
+import type { OnEvent, ZnodeStat } from '../../net/client/session.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { onAbort } from '../../support/on-abort.ts'
-import { announce, warn } from '../../support/warn.ts'
+import { announce } from '../../support/warn.ts'
 import { childPath } from '../../support/znode-path.ts'
 import { readOnlyFinding } from '../../znodes/live/znode.ts'
 import type { WatchOptions, WatchReport } from './watch.ts'
+import { listChildren, readDescendant, readRoot, type ZnodeState } from './watch-reads.ts'
 
 /** The state that a watch has reported so far. It is kept across sessions. */
 export interface WatchState {
@@ -23,6 +24,9 @@ export interface WatchState {
  * with the last report, because no event fires if a server reverts to older data.
  */
 type Trigger = WatchReport['event'] | 'check'
+
+/** The state of a znode with the names of its children. */
+type ListedState = ZnodeState & { readonly names: readonly string[] }
 
 /** Each znode of a recursive watch costs the server two watches. */
 const MAX_WATCHED = 10_000
@@ -71,9 +75,9 @@ export class SessionWatch {
       }
       const { path, trigger } = next
       this.markFired(path, trigger)
-      const state = await this.readAgain(path)
+      const state = await this.readAndWatch(path)
       onResponse()
-      this.report(path, trigger, state)
+      this.recordAndReport(path, trigger, state)
     }
     signal.removeEventListener('abort', stop)
   }
@@ -94,14 +98,16 @@ export class SessionWatch {
   }
 
   /** Reads a znode, and sets those of its watches that have fired. */
-  private async readAgain(path: string): Promise<ListedState> {
+  private async readAndWatch(path: string): Promise<ListedState> {
     const { armed } = this
     const { session, real } = this.live
     const { path: root, children, recursive } = this.options
     const onZnodeEvent: OnEvent = ({ type }) => this.enqueue(path, type)
     // A deletion fires both watches, and only the znode's own is reported.
-    const onChildEvent: OnEvent = ({ type }) =>
-      type === 'deleted' ? armed.children.delete(path) : this.enqueue(path, type)
+    const onChildEvent: OnEvent = ({ type }) => {
+      if (type === 'deleted') armed.children.delete(path)
+      else this.enqueue(path, type)
+    }
 
     const read = path === root ? readRoot : readDescendant
     const state = await read(session, real(path), armed.znodes.has(path) ? undefined : onZnodeEvent)
@@ -132,14 +138,12 @@ export class SessionWatch {
     }
   }
 
-  private report(path: string, trigger: Trigger, { stat, data, names: currentNames }: ListedState): void {
+  private recordAndReport(path: string, trigger: Trigger, { stat, data, names: currentNames }: ListedState): void {
     const { watchState } = this
     const { path: root, children, recursive, onChange } = this.options
     const { stat: before = null, names: previousNames = [] } = watchState.znodes.get(path) ?? {}
-    const previousSet = new Set(previousNames)
-    const currentSet = new Set(currentNames)
-    const added = currentNames.filter((name) => !previousSet.has(name))
-    const removed = previousNames.filter((name) => !currentSet.has(name))
+    const added = namesNotIn(currentNames, previousNames)
+    const removed = namesNotIn(previousNames, currentNames)
     const event = trigger === 'check' ? missedEvent(before, stat, added.length + removed.length > 0) : trigger
 
     if (stat === null && path !== root) watchState.znodes.delete(path)
@@ -160,6 +164,12 @@ export class SessionWatch {
   }
 }
 
+function namesNotIn(names: readonly string[], otherNames: readonly string[]): string[] {
+  const others = new Set(otherNames)
+  return names.filter((name) => !others.has(name))
+}
+
+/** The event that a watch would have reported between two states of a znode, if any. */
 function missedEvent(
   before: ZnodeStat | null,
   after: ZnodeStat | null,
@@ -169,38 +179,4 @@ function missedEvent(
   if (before === null || before.czxid !== after.czxid || before.ctime !== after.ctime) return 'created'
   if (before.mzxid !== after.mzxid || before.mtime !== after.mtime) return 'changed'
   return haveChildrenChanged ? 'child' : undefined
-}
-
-type ZnodeState = Pick<WatchReport, 'stat' | 'data'>
-type ListedState = ZnodeState & { readonly names: readonly string[] }
-
-/** Sets no watch on a missing znode, because the server would keep one for every deleted lock or queue entry. */
-async function readDescendant(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {
-  const state = await session
-    .read(path, onEvent)
-    .catch(ignoreCodes('server.no-node'))
-    .catch((error) => {
-      if (!isCode(error, 'server.no-auth')) throw error
-      warn(`${path} is not watched: permission denied by its ACL`)
-    })
-  return state ?? { stat: null, data: undefined }
-}
-
-async function readRoot(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {
-  // An exists watch fires on creation, change and deletion.
-  const stat = await session.exists(path, onEvent)
-  if (stat === null) return { stat, data: undefined }
-  try {
-    const { data, stat: statAtRead } = await session.read(path)
-    return { stat: statAtRead, data }
-  } catch (error) {
-    if (isCode(error, 'server.no-node')) return { stat: null, data: undefined }
-    if (isCode(error, 'server.no-auth')) return { stat, data: undefined }
-    throw error
-  }
-}
-
-async function listChildren(session: Session, path: string, onEvent?: OnEvent): Promise<readonly string[] | undefined> {
-  const listing = await session.children(path, onEvent).catch(ignoreCodes('server.no-node', 'server.no-auth'))
-  return listing?.names.toSorted()
 }

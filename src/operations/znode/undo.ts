@@ -1,3 +1,5 @@
+/* Plans "znode undo", which reverts the writes of a recorded change. The undo is itself a change with a journal. */
+
 import { resumeJournal } from '../../change/ensemble/journal.ts'
 import { DELETED, NO_PARENT, RECREATED } from '../../change/znodes/conditions.ts'
 import { type Connection, withChroot } from '../../change/znodes/connection.ts'
@@ -9,6 +11,7 @@ import { revert, revertEntries } from '../../change/znodes/revert.ts'
 import { recordAll } from '../../change/znodes/tally.ts'
 import { pathHistories } from '../../change/znodes/undo-index.ts'
 import { refusal } from '../../support/change.ts'
+import type { Finding } from '../../support/finding.ts'
 import { type ChangeOptions, checkNotRunning, openPlanContext, type PlanContext } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
 import { recordedChanges, selectChange } from './change/recorded.ts'
@@ -27,17 +30,12 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   checkNotRunning(change)
 
   const { id, data, plan, startedAt, ensemble } = change
-  const connection = withChroot(baseConnection, data.chroot)
-  // The servers accepted these values before, and the user accepted masked ACLs for the original change.
-  const accept = [...options.accept, 'masked-acl', 'value-too-large']
-  const parents = options.parents ? emptyParent : undefined
-  const request = { kind: 'znode undo', path: data.path, key: id, undoes: id, parents }
-  const planning = await openPlanContext(connection, request, { ...options, accept })
-  const editsEntries = plan.base.editsEntries === true
+  const planning = await openUndoContext(baseConnection, change, options)
+  const editsEntries = editsAclEntries(change)
   const base = editsEntries ? { change: id, editsEntries } : { change: id }
 
   const match = await recorded.match(change)
-  if (match === 'other' && !accept.includes('wrong-ensemble')) {
+  if (match === 'other' && !options.accept.includes('wrong-ensemble')) {
     const why = `change ${id} was made on ${ensemble}, and nothing shows that this is the same ensemble. If it is, pass --accept wrong-ensemble`
     return prepare(planning, { base, refused: refusal('wrong-ensemble', why) })
   }
@@ -51,24 +49,47 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
 
   await planReverts(planning, change, recorded.journals)
   const { conflicts } = planning.observed
-  const warning = `${ensemble} has none of the znodes that identified the ensemble when change ${id} was made`
   if (conflicts.first.some(({ reason }) => reason === NO_PARENT) && !options.parents) {
     options.notify('A parent has been deleted since the change. Pass --parents to create it with empty data.')
   }
   return prepare(planning, {
     base: { ...base, complete: conflicts.count === 0 },
-    findings: match === 'doubtful' ? [znodeFinding('znode.ensemble-unconfirmed', 'warning', warning)] : [],
+    findings: match === 'doubtful' ? [unconfirmedEnsembleFinding(change)] : [],
     notes: [
-      `This undoes "${plan.kind} ${connection.real(data.path)}" of ${startedAt} on ${ensemble} (${id}).`,
+      `This undoes "${plan.kind} ${planning.connection.real(data.path)}" of ${startedAt} on ${ensemble} (${id}).`,
       editsEntries && 'Znodes that were created since keep their ACLs.',
     ],
     isHarmless: ({ reason }) => editsEntries && [DELETED, RECREATED].includes(reason),
-    async begin() {
-      if (!isUnfinished(change)) return
-      const journal = await resumeJournal(change)
-      await journal.end('aborted', 'replaced by its undo')
-    },
+    begin: () => abortIfUnfinished(change),
   })
+}
+
+/** An undo runs under the chroot of the original change. */
+function openUndoContext(
+  baseConnection: Connection,
+  { id, data }: ZnodeJournal,
+  options: UndoOptions,
+): Promise<PlanContext> {
+  const connection = withChroot(baseConnection, data.chroot)
+  // The servers accepted these values before, and the user accepted masked ACLs for the original change.
+  const accept = [...options.accept, 'masked-acl', 'value-too-large']
+  const parents = options.parents ? emptyParent : undefined
+  const request = { kind: 'znode undo', path: data.path, key: id, undoes: id, parents }
+  return openPlanContext(connection, request, { ...options, accept })
+}
+
+/** Whether the change added or removed single ACL entries. Its undo then reverts only those entries. */
+const editsAclEntries = ({ plan }: ZnodeJournal): boolean => plan.base.editsEntries === true
+
+function unconfirmedEnsembleFinding({ id, ensemble }: ZnodeJournal): Finding {
+  const warning = `${ensemble} has none of the znodes that identified the ensemble when change ${id} was made`
+  return znodeFinding('znode.ensemble-unconfirmed', 'warning', warning)
+}
+
+async function abortIfUnfinished(change: ZnodeJournal): Promise<void> {
+  if (!isUnfinished(change)) return
+  const journal = await resumeJournal(change)
+  await journal.end('aborted', 'replaced by its undo')
 }
 
 async function planReverts(
@@ -77,7 +98,7 @@ async function planReverts(
   journals: readonly ZnodeJournal[],
 ): Promise<void> {
   const { connection, planner, access, earlier } = planning
-  const editsEntries = change.plan.base.editsEntries === true
+  const editsEntries = editsAclEntries(change)
   const laterUndos = journals.filter(({ data, startedAt }) => data.undoes !== null && startedAt > change.startedAt)
   const histories = pathHistories(change, laterUndos, connection.signal)
   for await (const [history, live] of lookUp(connection, histories, ({ bytes }) => bytes)) {
@@ -86,8 +107,11 @@ async function planReverts(
     else await revert(planner, history, live, earlier)
   }
   await planner.finish()
+  turnObstaclesIntoConflicts(planning)
+}
 
-  // An undo reverts what it can, so these become conflicts. Their counts are reset, so that they cause no refusal.
+/** An undo reverts what it can. The counts of the obstacles are reset, so that they cause no refusal. */
+function turnObstaclesIntoConflicts({ planner }: PlanContext): void {
   const { conflicts, notEmpty, denied } = planner.observed
   recordAll(conflicts, notEmpty, (path) => ({ path, reason: 'has children that the undo keeps' }))
   recordAll(conflicts, denied, (conflict) => conflict)

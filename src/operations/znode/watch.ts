@@ -41,6 +41,7 @@ export interface WatchReport {
 }
 
 const RETRY_MS = 500
+
 /**
  * Runs until the signal fires. If disconnected for the session timeout, it opens a new session, because servers with
  * older data reject the old one. Throws the errors of `withLiveSession` if that fails throughout the recovery period.
@@ -48,52 +49,94 @@ const RETRY_MS = 500
 export async function watchZnode(options: LiveOptions, context: LiveContext, watch: WatchOptions): Promise<void> {
   checkPath(watch.path)
   const { signal } = context
-  const watchState: WatchState = { znodes: new Map(), eventsLeft: watch.count ?? Number.POSITIVE_INFINITY }
-  // The password is requested only once, for the first session.
-  let password: ReturnType<LiveContext['prompt']> | undefined
-  const prompt: LiveContext['prompt'] = (...question) => {
-    password ??= context.prompt(...question)
-    return password
-  }
-  let outage: Outage | undefined
-  const onConnection = (event: ConnectionEvent): void => outage?.note(event)
-  const sessionContext = { ...context, prompt, readOnly: true, onConnection }
-  let limits = { sessionMs: 0, recoveryMs: 0 }
-  let failedAt: number | undefined
-  let announcedAt = 0
-
-  async function watchInSession(live: LiveSession, connect: string): Promise<void> {
-    limits = { sessionMs: live.session.timeoutMs, recoveryMs: RECOVERY_TIMEOUTS * live.target.timeoutMs }
-    if (failedAt !== undefined) announce(`opened a new session with ${connect}; changes may have been missed`)
-    if (live.session.readOnly) announce(readOnlyFinding().message)
-    const sessionOutage = new Outage(live.session.timeoutMs)
-    outage = sessionOutage
-    const following = new SessionWatch(live, watch, watchState).follow(sessionOutage, signal, () => {
-      failedAt = undefined
-    })
-    await Promise.race([following, sessionOutage.tooLong]).finally(() => sessionOutage.end())
-  }
-
-  /** The first retry is immediate. Throws the error once the recovery period has passed. */
-  async function awaitRetry(error: Error): Promise<void> {
-    const now = performance.now()
-    const isFirstFailure = failedAt === undefined
-    failedAt ??= outage?.since ?? now
-    if (!isFirstFailure && now - failedAt > limits.recoveryMs) throw error
-    // A lasting outage is announced twice per session timeout.
-    if (isFirstFailure || now - announcedAt > limits.sessionMs / 2) {
-      announce(`${watch.path} is not being watched: ${error.message}; opening a new session`)
-      announcedAt = now
-    }
-    if (!isFirstFailure) await sleep(RETRY_MS, undefined, { signal }).catch(() => {})
+  const watcher = new ReconnectingWatch(watch, signal)
+  const sessionContext = {
+    ...context,
+    prompt: promptOnce(context),
+    readOnly: true,
+    onConnection: (event: ConnectionEvent) => watcher.noteConnection(event),
   }
 
   while (!signal.aborted) {
     try {
-      return await withLiveSession(options, sessionContext, (live, { connect }) => watchInSession(live, connect))
+      return await withLiveSession(options, sessionContext, (live, { connect }) => watcher.follow(live, connect))
     } catch (error) {
-      if (watchState.znodes.size === 0 || !isTransient(error) || signal.aborted) throw error
-      await awaitRetry(error)
+      if (!watcher.hasStarted || !isTransient(error) || signal.aborted) throw error
+      await watcher.awaitRetry(error)
     }
+  }
+}
+
+/** The password is requested only for the first session. */
+function promptOnce(context: LiveContext): LiveContext['prompt'] {
+  let password: ReturnType<LiveContext['prompt']> | undefined
+  return (...question) => {
+    password ??= context.prompt(...question)
+    return password
+  }
+}
+
+/** Carries a watch from one session to the next, and paces the attempts to open a session. */
+class ReconnectingWatch {
+  private readonly options: WatchOptions
+  private readonly signal: AbortSignal
+  private readonly state: WatchState
+  /** Tracks the disconnections of the latest session. */
+  private outage: Outage | undefined
+  private sessionTimeoutMs = 0
+  private recoveryMs = 0
+  /** When the current failure began. A response from a server clears it. */
+  private failedAt: number | undefined
+  private announcedAt = 0
+
+  constructor(options: WatchOptions, signal: AbortSignal) {
+    this.options = options
+    this.signal = signal
+    this.state = { znodes: new Map(), eventsLeft: options.count ?? Number.POSITIVE_INFINITY }
+  }
+
+  /** Whether the initial state has been reported. */
+  get hasStarted(): boolean {
+    return this.state.znodes.size > 0
+  }
+
+  noteConnection(event: ConnectionEvent): void {
+    this.outage?.note(event)
+  }
+
+  /** Reports changes until the watch ends or the session fails. */
+  async follow(live: LiveSession, connect: string): Promise<void> {
+    this.sessionTimeoutMs = live.session.timeoutMs
+    this.recoveryMs = RECOVERY_TIMEOUTS * live.target.timeoutMs
+    if (this.failedAt !== undefined) announce(`opened a new session with ${connect}; changes may have been missed`)
+    if (live.session.readOnly) announce(readOnlyFinding().message)
+
+    const outage = new Outage(live.session.timeoutMs)
+    this.outage = outage
+    const onResponse = (): void => {
+      this.failedAt = undefined
+    }
+    const following = new SessionWatch(live, this.options, this.state).follow(outage, this.signal, onResponse)
+    await Promise.race([following, outage.tooLong]).finally(() => outage.end())
+  }
+
+  /** The first retry is immediate. Throws the error once the recovery period has passed. */
+  async awaitRetry(error: Error): Promise<void> {
+    const now = performance.now()
+    if (this.failedAt === undefined) {
+      this.failedAt = this.outage?.since ?? now
+      this.announceFailure(error, now)
+      return
+    }
+
+    if (now - this.failedAt > this.recoveryMs) throw error
+    // A lasting outage is announced twice per session timeout.
+    if (now - this.announcedAt > this.sessionTimeoutMs / 2) this.announceFailure(error, now)
+    await sleep(RETRY_MS, undefined, { signal: this.signal }).catch(() => {})
+  }
+
+  private announceFailure(error: Error, now: number): void {
+    announce(`${this.options.path} is not being watched: ${error.message}; opening a new session`)
+    this.announcedAt = now
   }
 }

@@ -43,46 +43,55 @@ async function isOnThisEnsemble({ connection, match }: RecordedChanges, journal:
 const TIMESTAMP_LENGTH = 15
 const timestampOf = (id: string): string => id.slice(0, TIMESTAMP_LENGTH)
 
+/** Defaults to the latest change that is not an undo, or the change whose undo is unfinished. Throws `input.*`. */
+export async function selectChange(recorded: RecordedChanges, requestedId: string | undefined): Promise<ZnodeJournal> {
+  if (requestedId !== undefined) return requestedChange(recorded, requestedId)
+
+  const latest = await latestChange(recorded)
+  checkNoNewerUnreadable(recorded, latest)
+  if (latest !== undefined) return latest
+  const { connection } = recorded
+  throw noChangeError(connection, `no change to ${targetName(connection.target)} is recorded in ${changesDirectory()}`)
+}
+
+/** A change is named by its id, or by the path of its journal or undo file. */
+function requestedChange({ journals, unreadable, connection }: RecordedChanges, idOrFile: string): ZnodeJournal {
+  const id = basename(idOrFile).replace(/\.(jsonl|undo)$/, '')
+  const change = journals.find((journal) => journal.id === id)
+  if (change !== undefined) return change
+
+  const damagedRecord = unreadable.find((journal) => journal.id === id)
+  if (damagedRecord !== undefined) throw damagedRecord.error
+  throw noChangeError(connection, `change ${id} was not found in ${changesDirectory()}`)
+}
+
 async function latestChange(recorded: RecordedChanges): Promise<ZnodeJournal | undefined> {
-  const { journals } = recorded
-  for (const journal of journals) {
+  const { journals: newestFirst } = recorded
+  for (const journal of newestFirst) {
     const { undoes } = journal.data
     const isFinishedUndo = undoes !== null && !isUnfinished(journal)
     if (isFinishedUndo || !(await isOnThisEnsemble(recorded, journal))) continue
-    return journals.find(({ id }) => id === undoes) ?? journal
+
+    const partlyUndoneChange = newestFirst.find(({ id }) => id === undoes)
+    return partlyUndoneChange ?? journal
   }
   return undefined
 }
 
-/** Defaults to the latest change that is not an undo, or the change whose undo is unfinished. Throws `input.*`. */
-export async function selectChange(recorded: RecordedChanges, requestedId: string | undefined): Promise<ZnodeJournal> {
-  const { journals, unreadable, connection } = recorded
-  const hint = `To list the recorded changes, run: zkops znode undo --list${connection.target.flags}`
-  if (requestedId !== undefined) {
-    const id = basename(requestedId).replace(/\.(jsonl|undo)$/, '')
-    const requestedChange = journals.find((journal) => journal.id === id)
-    if (requestedChange !== undefined) return requestedChange
-    const damagedRecord = unreadable.find((journal) => journal.id === id)
-    if (damagedRecord !== undefined) throw damagedRecord.error
-    throw new ZkopsError('input.no-change', `change ${id} was not found in ${changesDirectory()}`, { hint })
-  }
-
-  const latest = await latestChange(recorded)
-  // If the newest journal is unreadable, an older change must not be undone instead.
+/** If the newest journal is unreadable, an older change must not be undone instead. */
+function checkNoNewerUnreadable({ unreadable }: RecordedChanges, latest: ZnodeJournal | undefined): void {
   const newerRecord = unreadable.find(({ id }) => latest === undefined || timestampOf(id) >= timestampOf(latest.id))
-  if (newerRecord !== undefined) {
-    const advice = 'This may be the latest change. Pass the id of the change to undo.'
-    throw new ZkopsError(newerRecord.error.code, newerRecord.error.message, {
-      file: newerRecord.error.file,
-      hint: advice,
-    })
-  }
-  if (latest !== undefined) return latest
-  throw new ZkopsError(
-    'input.no-change',
-    `no change to ${targetName(connection.target)} is recorded in ${changesDirectory()}`,
-    { hint },
-  )
+  if (newerRecord === undefined) return
+  const { code, message, file } = newerRecord.error
+  throw new ZkopsError(code, message, {
+    file,
+    hint: 'This may be the latest change. Pass the id of the change to undo.',
+  })
+}
+
+function noChangeError({ target }: Connection, message: string): ZkopsError {
+  const hint = `To list the recorded changes, run: zkops znode undo --list${target.flags}`
+  return new ZkopsError('input.no-change', message, { hint })
 }
 
 export interface ListedChange {
@@ -110,8 +119,7 @@ export async function listChanges(connection: Connection): Promise<ChangeList> {
   const recorded: ListedChange[] = []
   for (const journal of records.journals) {
     const { id, plan, ensemble, startedAt, file } = journal
-    const state =
-      undoneBy(journal, records.journals) === undefined ? (progressOf(journal).outcome ?? 'unfinished') : 'undone'
+    const state = stateOf(journal, records)
     const selected = await isOnThisEnsemble(records, journal)
     recorded.push({
       id,
@@ -125,4 +133,9 @@ export async function listChanges(connection: Connection): Promise<ChangeList> {
     })
   }
   return { recorded }
+}
+
+function stateOf(journal: ZnodeJournal, { journals }: Records): ListedChange['state'] {
+  if (undoneBy(journal, journals) !== undefined) return 'undone'
+  return progressOf(journal).outcome ?? 'unfinished'
 }

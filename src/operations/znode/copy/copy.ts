@@ -1,3 +1,8 @@
+/*
+ * Plans "znode cp": a download, an upload, or a copy between ensembles or within one. A location whose `ensemble` is
+ * null is a local path. At most one of the two is local.
+ */
+
 import { existsSync } from 'node:fs'
 import { type Connection, withConnection } from '../../../change/znodes/connection.ts'
 import { readStats } from '../../../change/znodes/read.ts'
@@ -18,33 +23,68 @@ export interface CopyOptions extends DownloadOptions, Omit<SubtreeOptions, 'path
   readonly context: LiveContext
 }
 
-/** Plans the copy, and passes it to `work` while its sessions are open. Throws `usage`, `input.*` and `server.*`. */
-export async function withCopy<T>(options: CopyOptions, work: (prepared: PreparedZnodes) => Promise<T>): Promise<T> {
-  const { source, target, live, context, rate } = options
-  const withSource = (use: (connection: Connection) => Promise<T>): Promise<T> =>
-    withConnection(liveOptionsFor(source.ensemble!, live), { ...context, readOnly: true }, use)
-  const copyToTarget = (sourceOf: (connection: Connection) => SubtreeSource): Promise<T> =>
-    withConnection(liveOptionsFor(target.ensemble!, live), context, async (connection) => {
-      if (source.ensemble !== null) await warnIfLocal(connection, target.path)
-      return work(await planSubtree(connection, sourceOf(connection), { ...options, path: target.path }))
-    })
+type Work<T> = (prepared: PreparedZnodes) => Promise<T>
 
-  if (target.ensemble === null) {
-    return withSource(async (from) =>
-      work({ change: await planDownload(from, options), details: () => NO_ZNODE_CHANGES }),
-    )
-  }
-  if (source.ensemble === null) {
-    const files = fileSource(source.path, options.packetBytes)
-    return copyToTarget(() => files)
-  }
-  if (source.ensemble !== target.ensemble) {
-    return withSource((from) => copyToTarget((to) => znodeSource(from, source.path, rate, to)))
-  }
+/** Plans the copy, and passes it to `work` while its sessions are open. Throws `usage`, `input.*` and `server.*`. */
+export async function withCopy<T>(options: CopyOptions, work: Work<T>): Promise<T> {
+  const { source, target } = options
+  if (target.ensemble === null) return withDownload(options, work)
+  if (source.ensemble === null) return withUpload(options, work)
+  if (source.ensemble === target.ensemble) return withCopyWithinEnsemble(options, work)
+  return withCopyBetweenEnsembles(options, work)
+}
+
+function withDownload<T>(options: CopyOptions, work: Work<T>): Promise<T> {
+  return withSourceConnection(options, async (from) => {
+    const change = await planDownload(from, options)
+    return work({ change, details: () => NO_ZNODE_CHANGES })
+  })
+}
+
+function withUpload<T>(options: CopyOptions, work: Work<T>): Promise<T> {
+  const files = fileSource(options.source.path, options.packetBytes)
+  return withTargetConnection(options, async (to) => work(await planWrites(to, files, options)))
+}
+
+function withCopyWithinEnsemble<T>(options: CopyOptions, work: Work<T>): Promise<T> {
+  const { source, target, rate } = options
   if (isWithin(target.path, source.path)) {
     throw new ZkopsError('usage', `cannot copy ${source.path} into itself (${target.path})`)
   }
-  return copyToTarget((connection) => znodeSource(connection, source.path, rate))
+  return withTargetConnection(options, async (connection) => {
+    await warnIfLocal(connection, target.path)
+    const znodes = znodeSource(connection, source.path, rate)
+    return work(await planWrites(connection, znodes, options))
+  })
+}
+
+function withCopyBetweenEnsembles<T>(options: CopyOptions, work: Work<T>): Promise<T> {
+  const { source, target, rate } = options
+  return withSourceConnection(options, (from) =>
+    withTargetConnection(options, async (to) => {
+      await warnIfLocal(to, target.path)
+      const znodes = znodeSource(from, source.path, rate, to)
+      return work(await planWrites(to, znodes, options))
+    }),
+  )
+}
+
+function withSourceConnection<T>(
+  { source, live, context }: CopyOptions,
+  use: (from: Connection) => Promise<T>,
+): Promise<T> {
+  return withConnection(liveOptionsFor(source.ensemble!, live), { ...context, readOnly: true }, use)
+}
+
+function withTargetConnection<T>(
+  { target, live, context }: CopyOptions,
+  use: (to: Connection) => Promise<T>,
+): Promise<T> {
+  return withConnection(liveOptionsFor(target.ensemble!, live), context, use)
+}
+
+function planWrites(to: Connection, source: SubtreeSource, options: CopyOptions): Promise<PreparedZnodes> {
+  return planSubtree(to, source, { ...options, path: options.target.path })
 }
 
 /** A target such as /tmp/copy is a znode, which may not be what the user means. */

@@ -62,46 +62,71 @@ export interface DiffOptions extends SideOptions, Pick<OpenTreeOptions, 'juteMax
   readonly onDifference: (difference: ZnodeDifference) => void
 }
 
+interface DetectedSide extends SideRequest {
+  readonly kind: SideKind
+}
+
 export async function diffZnodes(options: DiffOptions): Promise<ZnodeDiffResult> {
-  const { a, b, shared: defaults } = options
-  if (a.location === '-' && b.location === '-') throw new ZkopsError('usage', 'only one side can be standard input')
-  const kinds = [await kindOf(a.location), await kindOf(b.location)] as const
-  checkDirectoryOptions(options, kinds)
-
-  const { juteMaxbuffer, progress, signal } = options
-  // Unless an ensemble is selected explicitly, a side of the form `live:NAME` selects it for opening a directory too.
-  const ensembleLocation = [a, b].find(({ location }) => /^live:[^:]+$/.test(location))?.location ?? 'live'
-  const live = options.live.ensemble === undefined ? liveOptionsFor(ensembleLocation, options.live) : options.live
-  const treeOptions = ({ location, at = defaults.at, logDir = defaults.logDir }: SideRequest, other?: Side) => ({
-    location,
-    at: at === undefined ? undefined : { ...at, chroot: other?.chroot },
-    logDir,
-    live,
-    juteMaxbuffer,
-    progress,
-    signal,
-  })
-
-  // A point in time before a deletion names a path, which is relative to the chroot of the other side. If side A has
-  // such a point, side B is therefore opened first.
-  if (kinds[0] === 'directory' && (a.at ?? defaults.at)?.beforeDelete !== undefined) {
-    return withSide(kinds[1], treeOptions(b), options, (right) =>
-      withSide(kinds[0], treeOptions(a, right), options, (left) => compareSides(left, right, options)),
-    )
+  if (options.a.location === '-' && options.b.location === '-') {
+    throw new ZkopsError('usage', 'only one side can be standard input')
   }
-  return withSide(kinds[0], treeOptions(a), options, (left) =>
-    withSide(kinds[1], treeOptions(b, left), options, (right) => compareSides(left, right, options)),
-  )
+  const a: DetectedSide = { ...options.a, kind: await kindOf(options.a.location) }
+  const b: DetectedSide = { ...options.b, kind: await kindOf(options.b.location) }
+  checkDirectoryOptions(a, b, options.shared)
+
+  // A point in time before a deletion names a path, which is relative to the chroot of the other side.
+  const needsChrootOfB = a.kind === 'directory' && (a.at ?? options.shared.at)?.beforeDelete !== undefined
+  if (needsChrootOfB) return withBothSides(b, a, options, (right, left) => compareSides(left, right, options))
+  return withBothSides(a, b, options, (left, right) => compareSides(left, right, options))
 }
 
 /** Throws `usage` if a point in time or a log directory applies to no data directory. */
-function checkDirectoryOptions({ a, b, shared: defaults }: DiffOptions, kinds: readonly SideKind[]): void {
-  const needsDirectory = ({ at, logDir }: DiffOptions['shared']): boolean => at !== undefined || logDir !== undefined
-  const nonDirectorySide = [a, b].find((side, index) => kinds[index] !== 'directory' && needsDirectory(side))
-  const areDefaultsUnused = !kinds.includes('directory') && needsDirectory(defaults)
-  if (nonDirectorySide === undefined && !areDefaultsUnused) return
-  const { location } = nonDirectorySide ?? a
-  throw new ZkopsError('usage', `cannot select a point in time or logs: ${location} is not a data directory`)
+function checkDirectoryOptions(a: DetectedSide, b: DetectedSide, defaults: DiffOptions['shared']): void {
+  for (const side of [a, b]) {
+    if (side.kind !== 'directory' && needsDirectory(side)) throw notDirectoryError(side)
+  }
+  const hasDirectory = a.kind === 'directory' || b.kind === 'directory'
+  if (!hasDirectory && needsDirectory(defaults)) throw notDirectoryError(a)
+}
+
+const needsDirectory = ({ at, logDir }: DiffOptions['shared']): boolean => at !== undefined || logDir !== undefined
+
+function notDirectoryError({ location }: SideRequest): ZkopsError {
+  return new ZkopsError('usage', `cannot select a point in time or logs: ${location} is not a data directory`)
+}
+
+/** Opens the sides in order. The point in time of the second is resolved under the chroot of the first. */
+function withBothSides<T>(
+  first: DetectedSide,
+  second: DetectedSide,
+  options: DiffOptions,
+  work: (firstSide: Side, secondSide: Side) => Promise<T>,
+): Promise<T> {
+  return withSide(first.kind, treeOptions(first, options), options, (firstSide) => {
+    const secondTree = treeOptions(second, options, firstSide.chroot)
+    return withSide(second.kind, secondTree, options, (secondSide) => work(firstSide, secondSide))
+  })
+}
+
+function treeOptions(request: SideRequest, options: DiffOptions, chroot?: Side['chroot']) {
+  const { shared: defaults, juteMaxbuffer, progress, signal } = options
+  const { location, at = defaults.at, logDir = defaults.logDir } = request
+  return {
+    location,
+    at: at === undefined ? undefined : { ...at, chroot },
+    logDir,
+    live: ensembleForDirectories(options),
+    juteMaxbuffer,
+    progress,
+    signal,
+  }
+}
+
+/** Unless an ensemble is selected explicitly, a side of the form `live:NAME` selects it for opening a directory too. */
+function ensembleForDirectories({ a, b, live }: DiffOptions): DiffOptions['live'] {
+  if (live.ensemble !== undefined) return live
+  const namedSide = [a, b].find(({ location }) => /^live:[^:]+$/.test(location))
+  return namedSide === undefined ? live : liveOptionsFor(namedSide.location, live)
 }
 
 function compareSides(a: Side, b: Side, options: DiffOptions): Promise<ZnodeDiffResult> {
