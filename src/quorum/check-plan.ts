@@ -10,16 +10,12 @@
 
 import { getOrInsert } from '../support/group.ts'
 import {
-  disjointQuorums,
-  fatalLoss,
   idsOf,
   type Members,
   type Membership,
   membersOf,
-  NO_MEMBERS,
   type QuorumSystem,
   quorumSystem,
-  subsetsOf,
   toleratedFailures,
   universeOf,
 } from './quorum.ts'
@@ -32,6 +28,7 @@ import {
   stableState,
   statesOfStep,
 } from './step-states.ts'
+import { findViolation, type PlanContext, type SystemOf, type Violation } from './violations.ts'
 
 export type { Phase, Step } from './step-states.ts'
 
@@ -121,8 +118,6 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   return { safe: counterexample === null, failures, counterexample, outcomes }
 }
 
-interface PlanContext extends Context, Pick<QuorumPlan, 'emptyReturns'> {}
-
 const allMembers = (universe: readonly number[]): Members => membersOf(universe, universe)
 
 function buildInitialState({ from, down, empty, behind }: QuorumPlan, universe: readonly number[]): State {
@@ -151,13 +146,6 @@ function worstCounterexample(step: number, states: readonly StepState[], context
   return counterexamples[0] ?? null
 }
 
-interface Violation {
-  readonly kind: Counterexample['kind']
-  readonly lost: Members
-  readonly membership: Membership
-  readonly quorums: readonly Members[]
-}
-
 function toCounterexample(
   { kind, lost, membership, quorums }: Violation,
   step: number,
@@ -180,64 +168,4 @@ function toCounterexample(
     quorums: quorums.map(asIds),
     old: kind === 'two-leaders' ? stepState.electing[0]! : null,
   }
-}
-
-type SystemOf = Context['systemOf']
-
-/** Returns the worst violation of a state. Its `budget` is the number of further failures that it must survive. */
-function findViolation(stepState: StepState, { systemOf, emptyReturns }: PlanContext): Violation | undefined {
-  const maxWiped = emptyReturns ? stepState.budget : 0
-  return (
-    findTwoLeaders(stepState, systemOf) ??
-    findLostWrites(stepState, systemOf, maxWiped) ??
-    findOutage(stepState, systemOf)
-  )
-}
-
-/** `electing` lists the memberships that can each elect a leader, so two leaders require two entries. */
-function findTwoLeaders({ electing }: StepState, systemOf: SystemOf): Violation | undefined {
-  const [oldMembership, newMembership] = electing
-  if (newMembership === undefined) return undefined
-  const quorums = disjointQuorums(systemOf(oldMembership!), systemOf(newMembership))
-  if (quorums === undefined) return undefined
-  return { kind: 'two-leaders', lost: NO_MEMBERS, membership: newMembership, quorums }
-}
-
-/** Tries every set of up to `maxWiped` members that fail and return with an empty disk, smallest first. */
-function findLostWrites(stepState: StepState, systemOf: SystemOf, maxWiped: number): Violation | undefined {
-  for (let size = 0; size <= maxWiped; size++) {
-    for (const lost of subsetsOf(stepState.acting, size)) {
-      const violation = lostWritesAfterWipe(lost, stepState, systemOf)
-      if (violation !== undefined) return violation
-    }
-  }
-  return undefined
-}
-
-/** Looks for a quorum that can elect a leader without the writes of another quorum, once `lost` are wiped too. */
-function lostWritesAfterWipe(lost: Members, stepState: StepState, systemOf: SystemOf): Violation | undefined {
-  const { electing, acting } = stepState
-  const wipedMembers = stepState.wipedMembers | lost
-  if (wipedMembers === NO_MEMBERS) return undefined
-  for (const membership of electing) {
-    for (const acknowledgingMembership of electing) {
-      const quorums = disjointQuorums(systemOf(acknowledgingMembership), systemOf(membership), {
-        certain: acting,
-        wipedMembers,
-      })
-      if (quorums !== undefined) return { kind: 'lost-writes', lost, membership, quorums }
-    }
-  }
-  return undefined
-}
-
-/** Looks for up to `budget` failures among the `acting` members that leave a `needed` membership without a quorum. */
-function findOutage({ needed, acting, budget, phase }: StepState, systemOf: SystemOf): Violation | undefined {
-  const lost = fatalLoss(needed.map(systemOf), acting, budget)
-  if (lost === undefined) return undefined
-  const membership = needed.find((candidate) => !systemOf(candidate).isQuorum(acting & ~lost))!
-  // If only the new membership lacks a quorum, and without any failure, the leader rejects the change.
-  const [oldMembership] = needed
-  const isUndecided = phase === 'deciding' && lost === NO_MEMBERS && membership !== oldMembership
-  return { kind: isUndecided ? 'undecided' : 'stopped', lost, membership, quorums: [] }
 }
