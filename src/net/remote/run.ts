@@ -11,16 +11,13 @@
 import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import { ensureWatchdog } from '../../support/watchdog.ts'
 import type { Invocation, MemberCommand } from './command.ts'
-import { recordOutput } from './output-tail.ts'
-import { DRAIN_MS, ProcessExit } from './process-exit.ts'
 import { commandStarter, spawnGroup } from './process-group.ts'
+import { RunningCommand } from './running-command.ts'
 import { openSession } from './shared-ssh.ts'
-import { supervise } from './supervise.ts'
 
 export interface RunOptions {
   readonly timeoutMs: number
@@ -66,7 +63,9 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
     let child: ChildProcess | undefined
     try {
       child = spawnCommand(command, session.invocation, options, spawn)
-      const result = await awaitCommand(child, command.text, { ...options, signal: cancellation.signal }, timer)
+      if (child.pid === undefined) throw cannotStartError(command.text, await awaitSpawnError(child))
+      const running = new RunningCommand(child, child.pid, { ...options, signal: cancellation.signal }, timer)
+      const result = await running.complete()
       const connectionErrors = await session.connectionErrors(result.exitCode)
       return { ...result, stderr: result.stderr + connectionErrors, output: result.output + connectionErrors }
     } finally {
@@ -99,91 +98,6 @@ function spawnCommand(
   } catch (error) {
     throw cannotStartError(text, error)
   }
-}
-
-/** `timer` aborts the signal of `options`, and is cleared once a script is complete. */
-async function awaitCommand(
-  child: ChildProcess,
-  text: string,
-  options: RunOptions,
-  timer: NodeJS.Timeout,
-): Promise<CommandResult> {
-  const { signal, input } = options
-  const { pid } = child
-  if (pid === undefined) throw cannotStartError(text, await awaitSpawnError(child))
-  const supervision = options.isComplete === undefined ? undefined : supervise(child)
-  const recordedOutput = recordOutput(child)
-  const outputClosed = new Promise((resolve) => child.stdout!.once('close', resolve))
-  const allClosed = new Promise((resolve) => child.once('close', resolve))
-  const exit = new ProcessExit(child, pid)
-
-  let failure: unknown
-  const terminate = (reason: unknown) => {
-    failure ??= reason
-    // A script is ended by its supervision, once it is no longer awaited.
-    if (supervision === undefined) exit.kill()
-    else exit.abandon()
-  }
-
-  const forwardOutput = (piece: Buffer): void => {
-    try {
-      if (failure === undefined) options.onOutput?.(piece)
-    } catch (error) {
-      terminate(error)
-    }
-  }
-  const liftTimeout = (): void => {
-    supervision?.spare()
-    clearTimeout(timer)
-    exit.linger()
-  }
-  child.stdout!.on('data', (piece: Buffer) => {
-    forwardOutput(piece)
-    pauseForBacklog(child, options)
-    const hasScriptJustEnded = !exit.isLingering && options.isComplete?.()
-    if (hasScriptJustEnded) liftTimeout()
-  })
-
-  const abort = () => terminate(signal.reason)
-  onAbort(signal, abort)
-  let inputStream: Readable | undefined
-  const drain = new AbortController()
-  try {
-    if (signal.aborted) abort()
-    // A command may exit without reading all of its input.
-    child.stdin?.on('error', () => {})
-    if (typeof input === 'function') inputStream = input().on('error', terminate)
-    else child.stdin?.end(input)
-    inputStream?.pipe(child.stdin!)
-
-    const exitCode = await exit.wait()
-    await Promise.race([allClosed, sleep(DRAIN_MS, undefined, { signal: drain.signal }).catch(() => {})])
-    if (failure !== undefined) throw failure
-    const outputWaitMs = exit.isLingering ? 0 : (options.outputWaitMs ?? 0)
-    await Promise.race([outputClosed, sleep(outputWaitMs, undefined, { ref: false })])
-    // On a busy machine the timers can fire before the event loop has read the pipes.
-    await setImmediate()
-    // A failure after the exit matters only if `onOutput` may have missed or rejected some output.
-    if (failure !== undefined && options.onOutput !== undefined) throw failure
-    return { exitCode, ...recordedOutput() }
-  } finally {
-    drain.abort()
-    inputStream?.destroy()
-    exit.releaseTimers()
-    supervision?.stop()
-    signal.removeEventListener('abort', abort)
-    child.stdout?.destroy()
-    child.stderr?.destroy()
-  }
-}
-
-function pauseForBacklog(child: ChildProcess, options: RunOptions): void {
-  // The wait for output after the exit is limited, so a pause at that point could lose output.
-  if (child.exitCode !== null) return
-  const backlog = options.backlog?.()
-  if (backlog === undefined) return
-  child.stdout!.pause()
-  void backlog.then(() => child.stdout!.resume())
 }
 
 /** The last lines of error output, joined into one short line. */
