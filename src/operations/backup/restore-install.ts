@@ -12,7 +12,7 @@ import { serializedSize } from '../../datadir/write/tree-bytes.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
-import { emptyPlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { emptyPlan, type Loss, type Refusal, refusedChange } from '../../support/change.ts'
 import { type InstallOptions, serverWork } from '../install/hosts.ts'
 import { holdsData, type MemberSite } from '../install/member-site.ts'
 import { highestEpoch, type Members, openAllMembers } from '../install/members.ts'
@@ -67,24 +67,16 @@ async function planInstall(
 ): Promise<JobChange> {
   const { sites, membership } = members
   const { fetched, draft } = restoredTree
-  const isEnsemble = sites.length > 1 || !runsStandalone(sites[0]!)
+  const isEnsemble = formsEnsemble(sites)
   const knownEpoch = isEnsemble ? highestEpoch(sites) : null
-  const { base, loses, files, notes, epoch, write } = restoreParts(catalog, restoredTree, knownEpoch, request)
+  const parts = restoreParts(catalog, restoredTree, knownEpoch, request)
+  const { base, notes, epoch } = parts
+
   const treeBytes = serializedSize(draft.content.tree)
   const work = serverWork(target, install, treeBytes)
   const storedMembership = await membershipIn(draft.content, work.signal)
   const originWarnings = originFindings(storedMembership, membership)
-  const answers = sites.flatMap(({ answer }) => answer ?? [])
-
-  const writeAndUpload: Replacement['stage'] = async (leasedSites) => {
-    const serverEntries = isEnsemble && membership !== null ? membership.text.split('\n') : []
-    await write(serverEntries, [{ subdirectory: '', files: [] }])
-    const snapshotPath = join(request.output, 'version-2', draft.name)
-    await onEach(leasedSites, (site) => {
-      const siteFiles = isEnsemble ? [...files, ...myidFileIfMissing(site)] : files
-      return stageFiles(site, siteFiles, snapshotPath, work.signal)
-    })
-  }
+  const snapshotPath = join(request.output, 'version-2', draft.name)
 
   const replacement: Replacement = {
     kind: 'backup restore',
@@ -92,7 +84,7 @@ async function planInstall(
     base: { ...base, ensemble: target.ensemble },
     tree: { acceptedEpoch: base.acceptedEpoch, sample: sampleOf(draft.content) },
     detail: draft.detail,
-    loses: sites.some(holdsData) ? lossOnMembers(loses, base.zxid, answers, originWarnings.length > 0) : loses,
+    loses: installLoss(parts, sites, originWarnings.length > 0),
     notes: [
       originNote(catalog.facts.positions, fetched.timeline, storedMembership),
       ...notes,
@@ -101,11 +93,43 @@ async function planInstall(
     findings: [...findings, ...fetched.findings, ...draft.findings, ...originWarnings],
     refused: draft.refused ?? epoch?.refused ?? firstMemberRefusal(sites, treeBytes, draft.required),
     stagedBytes: treeBytes,
-    stage: writeAndUpload,
+    stage: (leasedSites) => writeAndUpload({ parts, snapshotPath, isEnsemble, membership }, leasedSites, work.signal),
     // These shell steps run on each member: they set its old data aside, and install the staged tree.
     put: () => [ENTER_STAGE, 'set_aside', 'put_tree link_or_copy'],
   }
   return replaceData(members, replacement, work)
+}
+
+type RestoreParts = ReturnType<typeof restoreParts>
+
+interface Upload {
+  readonly parts: RestoreParts
+  /** The local file to which `parts.write` writes the tree. */
+  readonly snapshotPath: string
+  readonly isEnsemble: boolean
+  readonly membership: Members['membership']
+}
+
+/** Writes the snapshot on this machine, and stages it on each member. */
+async function writeAndUpload(
+  { parts, snapshotPath, isEnsemble, membership }: Upload,
+  sites: readonly MemberSite[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { files, write } = parts
+  const serverEntries = isEnsemble && membership !== null ? membership.text.split('\n') : []
+  await write(serverEntries, [{ subdirectory: '', files: [] }])
+  await onEach(sites, (site) => {
+    const siteFiles = isEnsemble ? [...files, ...myidFileIfMissing(site)] : files
+    return stageFiles(site, siteFiles, snapshotPath, signal)
+  })
+}
+
+/** The loss of the restore itself, and of any data that it replaces on the members. */
+function installLoss({ loses, base }: RestoreParts, sites: readonly MemberSite[], hasOriginWarning: boolean): Loss {
+  if (!sites.some(holdsData)) return loses
+  const answers = sites.flatMap(({ answer }) => answer ?? [])
+  return lossOnMembers(loses, base.zxid, answers, hasOriginWarning)
 }
 
 function firstMemberRefusal(
@@ -121,6 +145,8 @@ function myidFileIfMissing({ survey, executor }: MemberSite) {
   if (survey.dataDir?.myid !== undefined) return []
   return [{ name: 'myid', bytes: Buffer.from(`${executor.id}\n`) }]
 }
+
+const formsEnsemble = (sites: readonly MemberSite[]): boolean => sites.length > 1 || !runsStandalone(sites[0]!)
 
 /** Decides by the configuration or, if that is unknown, by `acceptedEpoch`, which only ensemble members write. */
 function runsStandalone({ executor, survey }: MemberSite): boolean {
