@@ -37,44 +37,52 @@ export interface DeploymentPlan {
 export function planDeployment(inputs: PlanInputs, options: GenerateOptions): DeploymentPlan {
   const { output, generated } = inputs
   const inventory = containerInventory(options.extras, options.name, generated, output)
-  const onHosts = inventory.containers.length === 0
   const deployments = deploymentsOf(inventory.containers, inputs, options)
+  const membership = membershipChange(inputs, options)
+  const choice = chooseRollout(deployments, membership, options)
 
-  const statefulSet = options.extras.includes('kubernetes') ? options.name : null
-  const acceptUnsafe = options.acceptUnsafe === true
-  const membership = checkMembership({
-    output,
-    members: generated.map(({ member }) => member),
-    statefulSet,
-    acceptUnsafe,
-  })
-  const { refusal: planRefusal, rollout, detour } = chooseRollout(deployments, membership, options)
-
+  const { files } = inventory
   const findings = [
     ...(membership?.findings ?? []),
     ...inventory.findings,
     ...movedDataFindings(inputs),
     ...persistentInitializeFindings(output.after),
+    ...(hasStatefulSet(options) ? statefulSetFindings(deployments, choice, output.directory) : []),
   ]
-  if (statefulSet !== null) {
-    // The StatefulSet is always the first deployment.
-    const isFirstStart = planRefusal === undefined && isNew(deployments[0]!)
-    findings.push(...firstStartFindings(output.directory, isFirstStart))
+  if (choice.refusal !== undefined) {
+    return { files, findings, refusal: choice.refusal, next: choice.detour, isUpdate: false }
   }
 
-  const { files } = inventory
-  if (planRefusal !== undefined) {
-    return { files, findings, refusal: planRefusal, next: detour, isUpdate: false }
-  }
-
+  const onHosts = inventory.containers.length === 0
   const isUpdate = !deployments.every(isNew)
   const next = [
-    ...(options.adopted === undefined ? [] : profileSteps(inputs, options)),
-    ...deployments.flatMap((deployment) => deploymentSteps(deployment, rollout, options.superuser)),
+    ...profileSteps(inputs, options),
+    ...deployments.flatMap((deployment) => deploymentSteps(deployment, choice.rollout, options.superuser)),
     ...pendingJobSteps(inputs, options, { onHosts, isUpdate }),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
 }
+
+function membershipChange({ output, generated }: PlanInputs, options: GenerateOptions): MembershipChange | undefined {
+  return checkMembership({
+    output,
+    members: generated.map(({ member }) => member),
+    statefulSet: hasStatefulSet(options) ? options.name : null,
+    acceptUnsafe: options.acceptUnsafe === true,
+  })
+}
+
+/** The StatefulSet is always the first deployment. */
+function statefulSetFindings(
+  [statefulSet]: readonly Deployment[],
+  choice: RolloutChoice,
+  directory: string,
+): readonly Finding[] {
+  const isFirstStart = choice.refusal === undefined && isNew(statefulSet!)
+  return firstStartFindings(directory, isFirstStart)
+}
+
+const hasStatefulSet = ({ extras }: GenerateOptions): boolean => extras.includes('kubernetes')
 
 const isNew = ({ from }: Deployment): boolean => from === undefined
 
@@ -136,6 +144,7 @@ function movedDataFindings({ output, generated }: PlanInputs): Finding[] {
 
 /** The members' launchers may have flags of their own, so the roll takes only the heap size from java.env. */
 function profileSteps({ output: { directory }, generated }: PlanInputs, options: GenerateOptions): string[] {
+  if (options.adopted === undefined) return []
   const voters = generated.filter(({ member }) => member.line.role === 'participant')
   const downtime = voters.length < MIN_ROLLING_VOTERS ? ['--accept', 'downtime'] : []
   return [
