@@ -78,9 +78,9 @@ export interface TreeDraft {
 
 /** Throws `input.*` if files are missing or unreadable, and `usage` for incompatible options. */
 export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
-  const { sessions, until, zookeeper, compression } = options
+  const { sessions, until, compression } = options
   const restored = await restoreTree(options)
-  const { tree, snapshot } = restored
+  const { tree } = restored
   const zxid = treeZxid(restored)
   const proof = proofOf(restored, zxid)
   const reach = treeReach(restored, until, zxid, options)
@@ -90,36 +90,28 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const editResult = editTree(tree, zxid, options)
   const lostAcls = undefinedAcls(tree, editResult.aclOf)
   const risks = [...restoreRisks(restored, { until, zxid }), ...aclRisks(lostAcls), ...laterHistory.risks]
-  // A gap after the last transaction is already part of the omitted range.
-  const gapLoss = missingTxns(risks.filter((risk) => risk.missing !== null && risk.missing.before <= zxid))
-  const releaseProblem = releaseRefusal(zookeeper, tree.counts())
-  const refused = (await targetRefusal(options.output)) ?? releaseProblem ?? riskRefusal(options, risks)
+  const refused = await findRefusal(restored, risks, options)
 
   const droppedSessions = sessions === 'drop' && refused === null ? dropSessions(tree, zxid) : undefined
-  const hasCheckedDigests = restored.proof.checked > 0
   const content = {
-    tree,
-    sources: restored.sources,
-    sessions: sessions === 'drop' ? new Map<bigint, number>() : tree.sessions(),
-    zxid,
-    blocks: blocksOf(zookeeper, snapshot, hasCheckedDigests, compression),
+    ...snapshotContent(restored, zxid, options),
     closedLists: [...lostAcls.keys()],
     aclOf: editResult.aclOf,
   }
   const removedTotals = removedData(droppedSessions, editResult)
 
   const isExact = risks.length === 0 && proof.verdict === 'proved' && !hasEdits(options)
-  const proofText = hasEdits(options) ? `before the edits, ${proof.text}` : proof.text
+  const check = digestCheck(proof, options)
   const acceptedFindings = options.acceptLoss ? risks.map(acceptedFinding) : []
   return {
     content,
     name: makeSnapshotName(zxid, SUFFIX[compression]),
     source: sourceOf(restored, zxid),
     proof,
-    check: { check: 'digests', ok: VERIFIED_BY_VERDICT[proof.verdict], detail: proofText },
-    detail: detailOf(content, isExact, proofText, droppedSessions),
+    check,
+    detail: detailOf(content, isExact, check.detail, droppedSessions),
     loses: { ...missingTxns(risks), ...removedTotals },
-    omitted: joinLosses({ ...gapLoss, ...removedTotals }, laterHistory.loses),
+    omitted: joinLosses({ ...gapsUpTo(zxid, risks), ...removedTotals }, laterHistory.loses),
     edits: editResult.notes,
     required: requiredProperties(treeRequirements(tree)),
     reach,
@@ -133,6 +125,35 @@ function restoreTree(options: DraftOptions): Promise<VerifiedRestore> {
   const startOptions = { snapshots: [location], trustEmpty: true, freshConfig: startsWithConfig(zookeeper) }
   const verifyMissingDigest = true
   return restoreVerified({ ...options, ...startOptions }, verifyMissingDigest)
+}
+
+async function findRefusal(
+  { tree }: Restored,
+  risks: readonly RestoreRisk[],
+  options: DraftOptions,
+): Promise<Refusal | null> {
+  const releaseProblem = releaseRefusal(options.zookeeper, tree.counts())
+  return (await targetRefusal(options.output)) ?? releaseProblem ?? riskRefusal(options, risks)
+}
+
+function snapshotContent(
+  { tree, sources, snapshot, proof }: VerifiedRestore,
+  zxid: bigint,
+  { sessions, zookeeper, compression }: DraftOptions,
+): SnapshotContent {
+  const hasCheckedDigests = proof.checked > 0
+  return {
+    tree,
+    sources,
+    sessions: sessions === 'drop' ? new Map<bigint, number>() : tree.sessions(),
+    zxid,
+    blocks: blocksOf(zookeeper, snapshot, hasCheckedDigests, compression),
+  }
+}
+
+/** The transactions that are missing before `zxid`. A later gap is already part of the omitted range. */
+function gapsUpTo(zxid: bigint, risks: readonly RestoreRisk[]): Loss {
+  return missingTxns(risks.filter(({ missing }) => missing !== null && missing.before <= zxid))
 }
 
 function sourceOf(restored: Restored, zxid: bigint): TreeDraft['source'] {
@@ -153,6 +174,11 @@ function removedData(ephemerals: Dropped | undefined, { removed }: EditedTree): 
 
 /** The `ok` of the digest check, where null means that it neither passed nor failed. */
 const VERIFIED_BY_VERDICT = { proved: true, partly: null, unproved: null, differs: false } as const
+
+function digestCheck({ verdict, text }: BuildProof, edits: TreeEdits): Check {
+  const detail = hasEdits(edits) ? `before the edits, ${text}` : text
+  return { check: 'digests', ok: VERIFIED_BY_VERDICT[verdict], detail }
+}
 
 /** The zxid of the tree. A fuzzy snapshot that is ahead of the logs may be the exact tree at its digest's zxid. */
 function treeZxid({ tree, snapshot, proof, stopped }: Restored): bigint {

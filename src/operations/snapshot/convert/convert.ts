@@ -17,7 +17,7 @@ import { examineSnapshot, type VerifySnapshotResult } from '../../../datadir/rea
 import { damageError } from '../../../datadir/read/intact-snapshot.ts'
 import type { ReadableSnapshot, ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
-import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
+import { type UsableSnapshot, usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
@@ -30,6 +30,7 @@ import {
   type Change,
   LOSES_NOTHING,
   makePlan,
+  type Plan,
   type Refusal,
   refusal,
   refusedChange,
@@ -42,7 +43,7 @@ import { plural } from '../../../support/plural.ts'
 import { type BlockPlan, blockPlan } from './blocks.ts'
 import { countSelection, type SelectionCounts } from './count-selection.ts'
 import { type Selection, selector } from './selection.ts'
-import { writeConverted } from './write.ts'
+import { type Conversion, writeConverted } from './write.ts'
 
 /** For a directory, the latest tree is used unless a point in time is specified. */
 export interface ConvertOptions extends ReadSnapshotOptions, TreeLocation {
@@ -64,29 +65,12 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   // The selector is built here only because it throws for invalid paths, before any input is read.
   selector(selection)
 
-  await spoolStdin([options.location ?? ''], options.signal)
-  const { snapshot, logs, reach, findings } = await usableSnapshot(
-    await openInput({ ...options, mayLackLogs: true }, 'tree'),
-  )
-  const { result: original, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
-  // A digest mismatch also counts as damage, although servers load such a snapshot.
-  if (!isIntact || original.verdict === 'damaged') throw damageError(original.file, original.findings)
-  const compression = outputCompression(snapshot, original, targetMinor, options)
+  const input = await openIntactSnapshot(options)
+  const conversion = await prepareConversion(input, selection, targetMinor, options)
+  const plan = conversionPlan(input, conversion, targetMinor, output)
 
-  const zxid = snapshotZxid(original)
-  const counts = await countSelection(snapshot, selection, options)
-  const blocks = blockPlan({ original, block: counts.block, minor: targetMinor, omitsZnodes: counts.removed > 0 })
-  const name = makeSnapshotName(zxid, SUFFIX[compression])
-  const keptSessions = sessions === 'drop' ? 0 : original.sessions
-  const plan = makePlan({
-    kind: 'snapshot convert',
-    base: { snapshot: snapshot.file, logs, zxid, nodes: original.nodes, fuzzy: original.fuzzy },
-    steps: [
-      reversibleStep('write', join(output, name), describeOutput(counts, blocks, original, keptSessions, targetMinor)),
-    ],
-    loses: { ...LOSES_NOTHING, ...reach.loses, znodes: counts.removedZnodes, bytes: counts.removedBytes },
-    undo: `The input snapshot is not changed; ${removalOf(output)}.`,
-  })
+  const { findings, reach } = input
+  const { counts, keptSessions, compression, name } = conversion
   const refused = (await findRefusal(options, counts, findings)) ?? reach.refusal ?? null
   if (refused !== null) return refusedChange(plan, refused, findings)
 
@@ -96,8 +80,54 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
     isCompressed: compression !== 'none',
   }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`
-  const conversion = { snapshot, logs, selection, counts, blocks, compression, name, zxid, keptSessions }
   return directoryChange(withNotes(plan, [note]), findings, plannedOutput, () => writeConverted(conversion, options))
+}
+
+interface IntactSnapshot extends UsableSnapshot {
+  /** What the verification has found in the input. */
+  readonly original: VerifySnapshotResult
+}
+
+async function openIntactSnapshot(options: ConvertOptions): Promise<IntactSnapshot> {
+  await spoolStdin([options.location ?? ''], options.signal)
+  const usable = await usableSnapshot(await openInput({ ...options, mayLackLogs: true }, 'tree'))
+  const { result: original, isIntact } = await examineSnapshot(usable.snapshot, { ...options, digest: true })
+  // A digest mismatch also counts as damage, although servers load such a snapshot.
+  if (!isIntact || original.verdict === 'damaged') throw damageError(original.file, original.findings)
+  return { ...usable, original }
+}
+
+/** Reads the snapshot again, and decides the content, format and name of the output. */
+async function prepareConversion(
+  { snapshot, logs, original }: IntactSnapshot,
+  selection: Selection,
+  targetMinor: number | undefined,
+  options: ConvertOptions,
+): Promise<Conversion> {
+  const compression = outputCompression(snapshot, original, targetMinor, options)
+  const zxid = snapshotZxid(original)
+  const counts = await countSelection(snapshot, selection, options)
+  const blocks = blockPlan({ original, block: counts.block, minor: targetMinor, omitsZnodes: counts.removed > 0 })
+  const name = makeSnapshotName(zxid, SUFFIX[compression])
+  const keptSessions = selection.dropSessions ? 0 : original.sessions
+  return { snapshot, logs, selection, counts, blocks, compression, name, zxid, keptSessions }
+}
+
+function conversionPlan(
+  { snapshot, logs, original, reach }: IntactSnapshot,
+  { zxid, name, counts, blocks, keptSessions }: Conversion,
+  targetMinor: number | undefined,
+  output: string,
+): Plan {
+  return makePlan({
+    kind: 'snapshot convert',
+    base: { snapshot: snapshot.file, logs, zxid, nodes: original.nodes, fuzzy: original.fuzzy },
+    steps: [
+      reversibleStep('write', join(output, name), describeOutput(counts, blocks, original, keptSessions, targetMinor)),
+    ],
+    loses: { ...LOSES_NOTHING, ...reach.loses, znodes: counts.removedZnodes, bytes: counts.removedBytes },
+    undo: `The input snapshot is not changed; ${removalOf(output)}.`,
+  })
 }
 
 /** The minor version that added compressed snapshots. */

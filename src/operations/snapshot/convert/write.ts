@@ -15,7 +15,7 @@ import type { SelectionCounts } from './count-selection.ts'
 import type { Selection } from './selection.ts'
 
 /** What is read, and what the output must contain. */
-interface Conversion {
+export interface Conversion {
   readonly snapshot: ReadableSnapshot
   /** The logs that were replayed after the snapshot. */
   readonly logs: readonly string[]
