@@ -22,10 +22,9 @@ export function explainedText(members: readonly ExplainedMember[], evidence: str
   for (const { id, values } of members) {
     const newValues = values.filter((value) => !shownValues.has(JSON.stringify(value)))
     if (newValues.length === 0) continue
-    for (const value of newValues) shownValues.add(JSON.stringify(value))
 
-    // Any shown value beyond this member's own comes from an earlier member.
-    const isLaterMember = shownValues.size > newValues.length
+    const isLaterMember = shownValues.size > 0
+    for (const value of newValues) shownValues.add(JSON.stringify(value))
     text += `Member ${id}${isLaterMember ? ' (differences only)' : ''}\n`
     text += newValues.map((value) => explainedValueText(value, style)).join('')
   }
@@ -65,20 +64,23 @@ function diffText({ before, after }: FileDiff, { color, verbose }: Style): strin
 /** One step for the new files and one for the replaced ones, unless --verbose is given. */
 export function groupedPlan(plan: Plan, output: string, style: Style): Plan {
   if (style.verbose) return plan
-  const steps = [...groupBy(plan.steps, ({ action }) => action).values()].map((group, i) => {
-    const step = { ...group[0]!, n: i + 1 }
-    if (group.length === 1) return step
-    const directories = group.map(({ target }) => topLevelEntry(target, output))
-    const backupNote = step.action === 'replace' ? 'the old files are kept; ' : ''
-    return {
-      ...step,
-      target: `${plural(group.length, 'file')} in ${pathsText(directories)}`,
-      detail: `(${backupNote}--verbose lists them)`,
-    }
-  })
+  const stepsByAction = groupBy(plan.steps, ({ action }) => action)
+  const steps = [...stepsByAction.values()].map((group, i) => ({ ...mergedStep(group, output), n: i + 1 }))
   const undo =
     plan.undo.length > MAX_SHOWN_UNDO_LENGTH ? 'with one command, which is printed after the change' : plan.undo
   return { ...plan, steps, undo }
+}
+
+function mergedStep(group: Plan['steps'], output: string): Plan['steps'][number] {
+  const step = group[0]!
+  if (group.length === 1) return step
+  const directories = group.map(({ target }) => topLevelEntry(target, output))
+  const backupNote = step.action === 'replace' ? 'the old files are kept; ' : ''
+  return {
+    ...step,
+    target: `${plural(group.length, 'file')} in ${pathsText(directories)}`,
+    detail: `(${backupNote}--verbose lists them)`,
+  }
 }
 
 export function nextStepsText(next: readonly string[], isUpdate: boolean): string {
