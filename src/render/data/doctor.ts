@@ -13,35 +13,35 @@ import { verdictText } from './doctor-verdict.ts'
 
 /** Prints the recovery chain and the verdict first, then data loss, findings and remedies. */
 export function doctorText(result: DoctorResult, style: Style): string {
-  const { prediction, loss, findings, remedies, followUps } = result
-  const { color } = style
-  // If no error explains a refusal, the notes are shown: the cause may be an empty log that only some releases refuse.
-  const verbose = style.verbose || (prediction.outcome === 'refuses' && !hasError(findings))
-  const prerequisites = remedies.filter(({ prerequisite }) => prerequisite)
-  const alternatives = remedies.filter(({ prerequisite }) => !prerequisite)
-  const findingsOutput = findingsText(findings.map(withoutReferral), { ...style, verbose })
-
-  const parts = [
+  return [
+    titleText(result, style),
     chainText(result, style),
     verdictText(result, style),
-    `\n${color.bold('Based on')}\n${evidenceText(result.evidence, style)}`,
-    loss.length === 0 ? '' : `\n${color.bold('Lost at the next start')}\n${lossText(result)}`,
-    findings.length === 0 ? '' : `\n${color.bold('Findings')}\n${findingsOutput}`,
-    remedySection('Run first, in this order', prerequisites, style),
-    remedySection(
-      `${prerequisites.length === 0 ? 'Remedies' : 'Then one of these'}, least data loss first`,
-      alternatives,
-      style,
-    ),
-    // The follow-ups come after the first alternative, or after the last prerequisite if there is no alternative.
-    remedySection(`After remedy ${alternatives[0]?.rank ?? prerequisites.length}, in this order`, followUps, style),
-  ]
-  const title = `ZooKeeper ${prediction.server}, ${prediction.role}`
-  const warning = findings.some(forbidsStop) ? `${color.red(DO_NOT_STOP)}\n\n` : ''
-  return `${warning}${color.bold(title)}\n${parts.join('')}`
+    section('Based on', evidenceText(result.evidence, style), style),
+    section('Lost at the next start', lossText(result), style),
+    findingsSection(result, style),
+    remedySections(result, style),
+  ].join('')
+}
+
+/** A section without a body is omitted. */
+function section(heading: string, body: string, { color }: Style): string {
+  return body === '' ? '' : `\n${color.bold(heading)}\n${body}`
 }
 
 const DO_NOT_STOP = 'Do not stop the server: it has more data in memory than in its files.'
+
+function titleText({ prediction, findings }: DoctorResult, { color }: Style): string {
+  const title = `ZooKeeper ${prediction.server}, ${prediction.role}`
+  const warning = findings.some(forbidsStop) ? `${color.red(DO_NOT_STOP)}\n\n` : ''
+  return `${warning}${color.bold(title)}\n`
+}
+
+function findingsSection({ prediction, findings }: DoctorResult, style: Style): string {
+  // If no error explains a refusal, the notes are shown: the cause may be an empty log that only some releases refuse.
+  const verbose = style.verbose || (prediction.outcome === 'refuses' && !hasError(findings))
+  return section('Findings', findingsText(findings.map(withoutReferral), { ...style, verbose }), style)
+}
 
 const SENTENCE_BREAK = /(?<=\.) /
 const DOCTOR_WITHOUT_FLAGS = /zkops data doctor(?! -)/
@@ -73,11 +73,25 @@ function peerNote(peer: string | null | undefined): string {
   return `; ${printable(peer)} has records with these zxids`
 }
 
-function remedySection(heading: string, remedies: DoctorResult['remedies'], { color }: Style): string {
+/** The user runs all prerequisites, then one of the alternatives, and then the follow-ups. */
+function remedySections({ remedies, followUps }: DoctorResult, style: Style): string {
+  const prerequisites = remedies.filter(({ prerequisite }) => prerequisite)
+  const alternatives = remedies.filter(({ prerequisite }) => !prerequisite)
+  const alternativesTitle = prerequisites.length === 0 ? 'Remedies' : 'Then one of these'
+  // The follow-ups come after the first alternative, or after the last prerequisite if there is no alternative.
+  const precedingRank = alternatives[0]?.rank ?? prerequisites.length
+  return [
+    section('Run first, in this order', remediesText(prerequisites, style), style),
+    section(`${alternativesTitle}, least data loss first`, remediesText(alternatives, style), style),
+    section(`After remedy ${precedingRank}, in this order`, remediesText(followUps, style), style),
+  ].join('')
+}
+
+function remediesText(remedies: DoctorResult['remedies'], { color }: Style): string {
   const entries = remedies.map(({ rank, command, loses, why }) => {
     return `  ${rank}. ${color.bold(printable(command))}\n     loses: ${loses}\n     ${printable(why)}\n`
   })
-  return entries.length === 0 ? '' : `\n${color.bold(heading)}\n${entries.join('')}`
+  return entries.join('')
 }
 
 type Row = readonly [name: string, fact: Fact<unknown>, value: string | number | null]

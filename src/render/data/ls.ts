@@ -38,28 +38,33 @@ function totalLine({ files, snapshotDirectory, logDirectory }: DataLsResult, fre
   return `total: ${sizeText(bytes)} on disk${space}\n`
 }
 
-const HEAD = ['', 'file', 'kind', 'first zxid', 'last zxid', 'records', 'used', 'on disk', 'end', 'usable']
-const RIGHT_ALIGNED = ['records', 'used', 'on disk']
+interface FileColumn {
+  readonly head: string
+  readonly alignsRight?: boolean
+  readonly text: (file: ListedFile) => string
+}
+
+const FILE_COLUMNS: readonly FileColumn[] = [
+  { head: '', text: ({ loaded }) => (loaded ? '>' : ' ') },
+  { head: 'file', text: ({ file }) => printable(basename(file)) },
+  { head: 'kind', text: ({ kind, misplaced }) => (misplaced ? `${kind}, misplaced` : kind) },
+  { head: 'first zxid', text: ({ firstZxid }) => hexOrDash(firstZxid) },
+  { head: 'last zxid', text: ({ lastZxid }) => hexOrDash(lastZxid) },
+  { head: 'records', alignsRight: true, text: ({ records }) => countOrDash(records) },
+  { head: 'used', alignsRight: true, text: ({ usedBytes, bytes }) => sizeText(usedBytes ?? bytes ?? 0) },
+  { head: 'on disk', alignsRight: true, text: ({ allocatedBytes }) => sizeText(allocatedBytes ?? 0) },
+  { head: 'end', text: ({ end }) => end ?? '-' },
+  { head: 'usable', text: usableText },
+]
 
 /** Lists the files, and marks those that a server loads with ">". A column that has "-" for every file is omitted. */
 function tableLines(files: readonly ListedFile[]): string[] {
-  const rows = files.map((file) => [
-    file.loaded ? '>' : ' ',
-    printable(basename(file.file)),
-    file.misplaced ? `${file.kind}, misplaced` : file.kind,
-    hexOrDash(file.firstZxid),
-    hexOrDash(file.lastZxid),
-    countOrDash(file.records),
-    sizeText(file.usedBytes ?? file.bytes ?? 0),
-    sizeText(file.allocatedBytes ?? 0),
-    file.end ?? '-',
-    usableText(file),
-  ])
-  const shownHeads = HEAD.filter((_, i) => rows.length === 0 || rows.some((row) => row[i] !== '-'))
-  return columns(
-    [HEAD, ...rows].map((row) => row.filter((_, i) => shownHeads.includes(HEAD[i]!))),
-    RIGHT_ALIGNED.map((head) => shownHeads.indexOf(head)),
-  )
+  const hasValues = ({ text }: FileColumn): boolean => files.some((file) => text(file) !== '-')
+  const shownColumns = files.length === 0 ? FILE_COLUMNS : FILE_COLUMNS.filter(hasValues)
+  const heads = shownColumns.map(({ head }) => head)
+  const rows = files.map((file) => shownColumns.map(({ text }) => text(file)))
+  const rightAligned = shownColumns.flatMap(({ alignsRight }, index) => (alignsRight ? [index] : []))
+  return columns([heads, ...rows], rightAligned)
 }
 
 function usableText({ usable }: ListedFile): string {
