@@ -22,16 +22,7 @@ const MAX_ROWS = 1000
 export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): string {
   // The page names archives instead of their temporary directories.
   const result: DiagnoseResult = JSON.parse(withArchivePaths(jsonText(original), 'json'))
-  const { findings, servers, events, leaderless } = result
-  const notes = zoneNotes(result).map((note) => html`<p class="note">${note}</p>`)
-  const logRange = fullRange(result)
-  const incident = incidentRange(result)
-  const rows = timelineRows(result)
-  const incidentRow = firstRowOf(incident, rows)
-  // Past findings get their own section, unless the leading finding is itself about an incident that is over.
-  const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && findings[0]!.past !== true
-  const chartTitle = incident ? 'Members during the incident' : 'Members over time'
-
+  const { servers, events, leaderless } = result
   const page: Page = {
     command: 'diagnose',
     title: 'Diagnosis',
@@ -42,19 +33,39 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
       [countText(leaderless.length), 'periods without a leader'],
     ],
     style: LANE_STYLE,
-    sections: [
-      section('State now', memberList(result)),
-      logRange ? section(chartTitle, laneChart(result, incident ?? logRange), notes) : null,
-      section('Findings', findingList(findings.filter((finding) => !isHistory(finding)))),
-      section('Recovery', recoveryList(result)),
-      section('Earlier incidents, which have recovered', findingList(findings.filter(isHistory))),
-      section('Servers', serverTable(result)),
-      section('Timeline', timelineTable(rows.slice(incidentRow), incident === undefined ? 'last' : 'first')),
-      section('Before the incident', timelineTable(rows.slice(0, incidentRow), 'last')),
-      logRange && incident ? section('Members over the whole time', laneChart(result, logRange)) : null,
-    ],
+    sections: sectionsOf(result),
   }
   return pageText(page, pageInfo)
+}
+
+function sectionsOf(result: DiagnoseResult): Page['sections'] {
+  const { findings } = result
+  const notes = zoneNotes(result).map((note) => html`<p class="note">${note}</p>`)
+  const logRange = fullRange(result)
+  const incident = incidentRange(result)
+  // Past findings get their own section, unless the leading finding is itself about an incident that is over.
+  const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && findings[0]!.past !== true
+  const chartTitle = incident ? 'Members during the incident' : 'Members over time'
+
+  return [
+    section('State now', memberList(result)),
+    logRange ? section(chartTitle, laneChart(result, incident ?? logRange), notes) : null,
+    section('Findings', findingList(findings.filter((finding) => !isHistory(finding)))),
+    section('Recovery', recoveryList(result)),
+    section('Earlier incidents, which have recovered', findingList(findings.filter(isHistory))),
+    section('Servers', serverTable(result)),
+    ...timelineSections(result, incident),
+    logRange && incident ? section('Members over the whole time', laneChart(result, logRange)) : null,
+  ]
+}
+
+function timelineSections(result: DiagnoseResult, incident: TimeRange | undefined): Page['sections'] {
+  const rows = timelineRows(result)
+  const incidentRow = firstRowOf(incident, rows)
+  return [
+    section('Timeline', timelineTable(rows.slice(incidentRow), incident === undefined ? 'last' : 'first')),
+    section('Before the incident', timelineTable(rows.slice(0, incidentRow), 'last')),
+  ]
 }
 
 /** The index at which the incident begins, or else the start of the timeline. */
@@ -100,20 +111,33 @@ function findingList(findings: readonly DiagnosisFinding[]): Content {
 }
 
 function findingItem(finding: DiagnosisFinding): Markup {
-  const { severity, message, source, file, line, excerpt, alternatives, consequenceOf, remedy, next } = finding
-  // The JSON round trip in `diagnosePage` has turned the zxid into a string, which `findingLocations` does not expect.
-  const { zxid: _zxid, file: _file, ...rest } = finding
-  const withoutZxid = file ? { ...rest, file } : rest
-  const locations = source === 'log' ? [whenText(finding)] : findingLocations(withoutZxid)
-  const detail = (label: string, content: Content | undefined): Content =>
-    content === undefined ? null : html`<p class="remedy"><b>${label}</b> ${content}</p>`
-  return html`<li class="${SEVERITY_TONES[severity]}"><p><strong>${severity}</strong> ${code(finding.code)} <span class="places">${locations.join(', ')}</span></p>
+  const { severity, message, file, line, excerpt, alternatives, consequenceOf } = finding
+  return html`<li class="${SEVERITY_TONES[severity]}"><p><strong>${severity}</strong> ${code(finding.code)} <span class="places">${locationsText(finding)}</span></p>
 <p>${message}</p>
 ${detail('Evidence', excerpt && code(`${file}:${line}: ${excerpt}`))}
 ${detail('Probably caused by', consequenceOf && code(consequenceOf))}
 ${detail('The log alone does not distinguish this from', alternatives && code(alternatives.join(', ')))}
-${consequenceOf === undefined ? [detail('Remedy', remedy), detail('Next', next && code(nextText(finding)!))] : null}</li>
+${adviceOf(finding)}</li>
 `
+}
+
+/** A finding from a log is located by its time. */
+function locationsText(finding: DiagnosisFinding): string {
+  if (finding.source === 'log') return whenText(finding) ?? ''
+  // The JSON round trip in `diagnosePage` has turned the zxid into a string, which `findingLocations` does not expect.
+  const { zxid: _zxid, file, ...rest } = finding
+  return findingLocations(file ? { ...rest, file } : rest).join(', ')
+}
+
+/** A finding that follows from another one gets no advice of its own. */
+function adviceOf(finding: DiagnosisFinding): Content {
+  const { consequenceOf, remedy, next } = finding
+  if (consequenceOf !== undefined) return null
+  return [detail('Remedy', remedy), detail('Next', next && code(nextText(finding)!))]
+}
+
+function detail(label: string, content: Content | undefined): Content {
+  return content === undefined ? null : html`<p class="remedy"><b>${label}</b> ${content}</p>`
 }
 
 function serverTable({ servers }: DiagnoseResult): Content {

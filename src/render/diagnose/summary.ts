@@ -53,26 +53,30 @@ function durationMs({ from, to }: LeaderlessPeriod): number {
 }
 
 /** The longest time without a leader during an incident that is over, and the members whose start ended it. */
-export function outageLines(
-  { events, leaderless }: DiagnoseResult,
+export function outageLines(result: DiagnoseResult, incident: DiagnosisFinding): readonly string[] {
+  const outage = longestOutage(result, incident)
+  if (outage === undefined) return []
+
+  const startedServers = serversStartedDuring(outage, result)
+  const ending = startedServers.length === 0 ? '' : `, until ${listText(startedServers)} had started`
+  const duration = secondsText(durationMs(outage))
+  return [printable(`  outage:   no quorum for ${duration} from ${clockText(outage.from)} UTC${ending}`)]
+}
+
+/** Considers the ended periods that overlap the incident. An ordinary election is too short to be an outage. */
+function longestOutage(
+  { leaderless }: DiagnoseResult,
   { time, until }: DiagnosisFinding,
-): readonly string[] {
-  // The periods that overlap the incident. ISO times compare correctly as text. An ordinary election is no outage.
-  const outages = leaderless.filter(({ from, to }) => to !== null && from <= until! && to >= time!)
-  const [period] = outages
-    .filter((outage) => durationMs(outage) >= ELECTION_MS)
-    .sort((a, b) => durationMs(b) - durationMs(a))
-  if (period === undefined) return []
-  const starts = events.filter(
-    (event) => event.kind === 'start' && event.time! > period.from && event.time! < period.to!,
-  )
-  const startedServers = [...new Set(starts.map(({ serverName }) => serverName))]
-  const ending = starts.length === 0 ? '' : `, until ${listText(startedServers)} had started`
-  return [
-    printable(
-      `  outage:   no quorum for ${secondsText(durationMs(period))} from ${clockText(period.from)} UTC${ending}`,
-    ),
-  ]
+): LeaderlessPeriod | undefined {
+  // ISO times compare correctly as text.
+  const overlapping = leaderless.filter(({ from, to }) => to !== null && from <= until! && to >= time!)
+  const outages = overlapping.filter((period) => durationMs(period) >= ELECTION_MS)
+  return outages.sort((a, b) => durationMs(b) - durationMs(a))[0]
+}
+
+function serversStartedDuring({ from, to }: LeaderlessPeriod, { events }: DiagnoseResult): string[] {
+  const starts = events.filter(({ kind, time }) => kind === 'start' && time! > from && time! < to!)
+  return [...new Set(starts.map(({ serverName }) => serverName))]
 }
 
 /** Reports how much of the logs no rule recognized. Undefined if the rules recognized all. */
