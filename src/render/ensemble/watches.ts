@@ -1,3 +1,5 @@
+/* The text of `ensemble watches`: the counts of each member, the watched paths and the watching sessions. */
+
 import { CHANGES, type EnsembleWatches, type WatchesMember } from '../../operations/ensemble/clients/watches.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { countOf, countOrDash, countText } from '../common/amounts.ts'
@@ -8,33 +10,14 @@ import { MEMBER_COLUMNS, memberHead, omittedText } from './clients.ts'
 
 export function watchesText(result: EnsembleWatches, style: Style): string {
   const { color } = style
-  const { members, paths, sessions } = result
-  const memberRows = members.map((member) => [
-    ...memberHead(member),
-    ...[member.all, member.data, member.children, member.sessions, member.paths].map(countOrDash),
-    member.fanOut === null ? '-' : CHANGES.map((change) => countText(member.fanOut![change].most)).join('/'),
-  ])
-  const pathRows = (paths ?? []).map((watched) => [countText(watched.sessions), printable(watched.path)])
-  const sessionRows = (sessions ?? []).map((session) => [
-    hex64(session.id),
-    countText(session.watches),
-    printable(session.client ?? '-'),
-    session.member,
-  ])
-  const head = [...MEMBER_COLUMNS, 'all', 'data', 'child', 'sessions', 'paths', 'fan-out']
-  const scopeText = result.path === null ? '' : ` on ${printable(result.path)}`
-  const listingText = (names: string[], rows: string[][], right: number[]): string =>
-    rows.length === 0 ? '' : `\n${columnsText([names, ...rows], right)}`
-  const isComplete = !result.findings.some(({ code }) => code === 'clients.not-told')
-  const noWatchesNote = isComplete && paths?.length === 0 ? `\nno data or existence watches${scopeText}\n` : ''
   return [
-    `${color.bold(printable(result.ensemble))}: ${sentence(members)}\n`,
+    `${color.bold(printable(result.ensemble))}: ${totalsText(result.members)}\n`,
     findingsText(result.findings, style),
-    columnsText([head, ...memberRows], [3, 4, 5, 6, 7, 8]),
-    noWatchesNote,
-    listingText(['watchers', 'path'], pathRows, [0]),
+    memberTable(result),
+    noWatchesText(result),
+    pathTable(result),
     omittedText(result.omittedPaths, style),
-    listingText(['session', 'watches', 'client', 'server'], sessionRows, [1]),
+    sessionTable(result),
     omittedText(result.omittedSessions, style),
     ...NOTES.map((note) => `${color.dim(note)}\n`),
     result.heavy ? '' : `${color.dim('Pass --heavy to list the watched paths and the watching sessions.')}\n`,
@@ -47,11 +30,56 @@ const NOTES = [
   'Servers do not list child watches. A session counts once per path.',
 ] as const
 
-function sentence(members: readonly WatchesMember[]): string {
+function totalsText(members: readonly WatchesMember[]): string {
   const sum = (field: 'all' | 'data' | 'children') => members.reduce((total, member) => total + (member[field] ?? 0), 0)
   if (members.every(({ all, data }) => all === null && data === null)) return 'no member reports its watches'
   if (members.every(({ all }) => all === null)) {
     return `${countOf(sum('data'), 'watch', 'watches')} on data or existence`
   }
   return `${countOf(sum('all'), 'watch', 'watches')}, ${countText(sum('children'))} of them on children`
+}
+
+function memberTable({ members }: EnsembleWatches): string {
+  const countHeads = ['all', 'data', 'child', 'sessions', 'paths', 'fan-out']
+  const rows = members.map((member) => [
+    ...memberHead(member),
+    ...[member.all, member.data, member.children, member.sessions, member.paths].map(countOrDash),
+    fanOutText(member),
+  ])
+  const head = [...MEMBER_COLUMNS, ...countHeads]
+  const rightAligned = countHeads.map((name) => head.indexOf(name))
+  return columnsText([head, ...rows], rightAligned)
+}
+
+function fanOutText({ fanOut }: WatchesMember): string {
+  if (fanOut === null) return '-'
+  return CHANGES.map((change) => countText(fanOut[change].most)).join('/')
+}
+
+/** An empty list of paths shows that there are no watches only if every member has reported its own. */
+function noWatchesText({ path, paths, findings }: EnsembleWatches): string {
+  const isIncomplete = findings.some(({ code }) => code === 'clients.not-told')
+  if (isIncomplete || paths?.length !== 0) return ''
+  const scope = path === null ? '' : ` on ${printable(path)}`
+  return `\nno data or existence watches${scope}\n`
+}
+
+function pathTable({ paths }: EnsembleWatches): string {
+  const rows = (paths ?? []).map(({ sessions, path }) => [countText(sessions), printable(path)])
+  return listingText(['watchers', 'path'], rows, 'watchers')
+}
+
+function sessionTable({ sessions }: EnsembleWatches): string {
+  const rows = (sessions ?? []).map(({ id, watches, client, member }) => [
+    hex64(id),
+    countText(watches),
+    printable(client ?? '-'),
+    member,
+  ])
+  return listingText(['session', 'watches', 'client', 'server'], rows, 'watches')
+}
+
+function listingText(head: string[], rows: string[][], rightAlignedHead: string): string {
+  if (rows.length === 0) return ''
+  return `\n${columnsText([head, ...rows], [head.indexOf(rightAlignedHead)])}`
 }
