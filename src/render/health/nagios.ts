@@ -13,25 +13,28 @@ import type { Finding } from '../../support/finding.ts'
 import { hostText } from '../../support/host-port.ts'
 import { printable } from '../common/style.ts'
 import { ensembleSentence } from '../ensemble/sentence.ts'
+import { joinedBytes, takeWithinBytes, truncated } from './byte-budget.ts'
 import { canarySentence } from './canary.ts'
 import { notCheckedLines } from './not-checked.ts'
+
+type CheckOutcome = Pick<HealthResult, 'status' | 'findings' | 'metrics'>
 
 export function healthNagios(result: HealthResult, maxBytes = Infinity): string {
   const notes = notCheckedLines(result.checks).map(
     (message): Finding => ({ code: 'health.not-checked', severity: 'info', message }),
   )
-  // The summary lists the members that are down, because the worst finding, such as no-spare, may name none.
-  const downMembers = result.members.filter(({ state }) => state === 'down')
+  const sentence = ensembleSentence(result) + downMembersNote(result)
+  return nagiosText(sentence, { ...result, findings: [...result.findings, ...notes] }, maxBytes)
+}
+
+/** The summary lists the members that are down, because the worst finding, such as no-spare, may name none. */
+function downMembersNote({ members }: HealthResult): string {
+  const downMembers = members.filter(({ state }) => state === 'down')
+  if (downMembers.length === 0 || downMembers.length === members.length) return ''
   const names = downMembers.map(({ id, host, clientPort }) =>
     id === null ? hostText(host, clientPort) : `server ${id} (${host})`,
   )
-  const downNote =
-    downMembers.length > 0 && downMembers.length < result.members.length ? `; down: ${names.join(', ')}` : ''
-  return nagiosText(
-    ensembleSentence(result) + downNote,
-    { ...result, findings: [...result.findings, ...notes] },
-    maxBytes,
-  )
+  return `; down: ${names.join(', ')}`
 }
 
 export function canaryNagios(result: CanaryResult, maxBytes = Infinity): string {
@@ -97,27 +100,6 @@ function metricRank({ name, host }: HealthMetric): number {
   if (host === null) return -1
   return KEY_METRICS.includes(name) ? KEY_METRICS.indexOf(name) : KEY_METRICS.length
 }
-
-/** Counts one separator byte after each part. */
-const joinedBytes = (parts: readonly string[]): number =>
-  parts.reduce((sum, part) => sum + Buffer.byteLength(part) + 1, 0)
-
-/** The leading parts that fit into `bytes`, including their separators. */
-function takeWithinBytes(parts: readonly string[], bytes: number): readonly string[] {
-  let usedBytes = 0
-  return parts.filter((part) => {
-    usedBytes += joinedBytes([part])
-    return usedBytes <= bytes
-  })
-}
-
-function truncated(text: string, bytes: number): string {
-  if (Buffer.byteLength(text) <= bytes) return text
-  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(Math.floor(bytes) - '...'.length))
-  return `${text.slice(0, read)}...`
-}
-
-type CheckOutcome = Pick<HealthResult, 'status' | 'findings' | 'metrics'>
 
 /** The output of a check that could not run, for example because of invalid flags or unreadable files. */
 export function nagiosUnknown(message: string): string {

@@ -1,11 +1,15 @@
+/*
+ * The text of `health network`. A link is one tested connection to a member's port, from another member or from this
+ * machine (HERE). Its outcome is what happened, and its verdict is whether that is a fault.
+ */
+
 import { HERE, type JudgedLink, type PortKind } from '../../ensemble/network/model.ts'
-import { CUT_OFF } from '../../ensemble/outage.ts'
 import type { NetworkCheck } from '../../operations/health/network/check.ts'
 import { groupBy } from '../../support/group.ts'
-import { plural } from '../../support/plural.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
+import { networkHeadline } from './network-headline.ts'
 
 const PORTS: readonly (readonly [PortKind, string])[] = [
   ['election', 'election ports: every voter must reach every other voter'],
@@ -24,53 +28,12 @@ export function networkText(check: NetworkCheck, style: Style): string {
     return links.length === 0 ? [] : [`\n${style.color.bold(title)}\n`, matrix(check, links, style)]
   })
   return [
-    `${style.color.bold(printable(check.ensemble))}: ${headline(check)}\n`,
+    `${style.color.bold(printable(check.ensemble))}: ${networkHeadline(check)}\n`,
     ...tables,
-    ...namesText(check, style),
+    ...nameResolutionText(check, style),
     check.findings.length === 0 ? '' : '\n',
     findingsText(check.findings, style),
   ].join('')
-}
-
-function headline(check: NetworkCheck): string {
-  const { links, leader, findings } = check
-  if (findings.some(({ code }) => code === 'network.cut-off')) return CUT_OFF
-  const testedText = `${plural(links.length, 'port')} tested from ${sourcesText(check)}`
-  const leaderText = leader === null ? 'no stable leader' : `server ${printable(leader)} is the leader`
-  const idleCount = links.filter(
-    ({ verdict, port, from }) => verdict === 'idle' && port === 'quorum' && from !== HERE,
-  ).length
-  const caveat = idleCount === 0 ? '' : `; ${plural(idleCount, 'idle quorum port')} may also be rejected by a firewall`
-  return `${problemsText(check)}; ${testedText}; ${leaderText}${caveat}`
-}
-
-function sourcesText({ views }: NetworkCheck): string {
-  const probingMembers = views.filter((view) => view.looked && view.from !== HERE).length
-  const sources: string[] = []
-  if (views.some((view) => view.from === HERE)) sources.push('this machine')
-  if (probingMembers > 0) sources.push(plural(probingMembers, 'member'))
-  return sources.join(' and ') || 'nowhere'
-}
-
-function problemsText({ links, findings }: NetworkCheck): string {
-  const faults = links.filter(({ verdict }) => verdict === 'fault').length
-  const unreachedCount = findings.filter(({ code }) => code === 'network.member-unreached').length
-  // A firewall may rightly keep this machine from the election ports, so a failure from here proves nothing.
-  const unansweredLinks = links.filter(
-    ({ verdict, port, outcome }) => verdict === 'unjudged' && port === 'election' && outcome !== 'open',
-  )
-  const isTestedOnlyFromHere = links.every(({ from }) => from === HERE)
-
-  const problems: string[] = []
-  if (faults > 0) problems.push(`${faults} blocked`)
-  if (unreachedCount > 0) {
-    problems.push(`${plural(unreachedCount, 'member')} not reached`)
-  } else if (unansweredLinks.length > 0 && isTestedOnlyFromHere) {
-    problems.push(
-      `unknown: ${plural(unansweredLinks.length, 'election port')} without an answer, which only the members can test`,
-    )
-  }
-  return problems.join(', ') || 'no blocked ports found'
 }
 
 /** A cell is "." from a member to itself, and "-" if the route was not tested. A row with a fault is red. */
@@ -94,7 +57,7 @@ function matrix({ views, members, leader }: NetworkCheck, links: readonly Judged
   return `${[color.bold(headLine!), ...paintedLines].join('\n')}\n`
 }
 
-const CELL = {
+const OUTCOME_TEXTS = {
   open: 'open',
   refused: 'refused',
   timeout: 'timeout',
@@ -109,10 +72,10 @@ function cellText({ outcome, verdict, ms }: JudgedLink): string {
   // The port accepted the connection, but the server behind it did not answer.
   if (outcome === 'open' && verdict === 'fault') return 'silent'
   if (outcome === 'open') return ms === null ? 'open' : `${ms} ms`
-  return verdict === 'unjudged' ? `(${CELL[outcome]})` : CELL[outcome]
+  return verdict === 'unjudged' ? `(${OUTCOME_TEXTS[outcome]})` : OUTCOME_TEXTS[outcome]
 }
 
-function namesText({ names }: NetworkCheck, { color }: Style): readonly string[] {
+function nameResolutionText({ names }: NetworkCheck, { color }: Style): readonly string[] {
   if (names.length === 0) return []
   const rows = names.flatMap(({ name, seen }) => {
     const sourcesByAnswer = groupBy(seen, ({ addresses }) => addressesText(addresses))

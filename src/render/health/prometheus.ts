@@ -8,16 +8,7 @@ import type { QuorumView } from '../../ensemble/votes.ts'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
 import { hostText } from '../../support/host-port.ts'
-
-type Labels = Readonly<Record<string, string>>
-type Sample = readonly [labels: Labels, value: number]
-
-interface Family {
-  readonly name: string
-  readonly type: 'gauge' | 'counter'
-  readonly help: string
-  readonly samples: readonly Sample[]
-}
+import { type Family, familiesText, type Labels, type Sample } from './exposition.ts'
 
 interface CheckRun {
   readonly atMs: number
@@ -103,64 +94,45 @@ const MEMBER_METRICS: Readonly<
   fsync_time: ['member_fsync_seconds_total', 'counter', 'Time spent in transaction log fsyncs.', 1000],
 }
 
-function memberFamilies({ ensemble, members, metrics }: HealthResult): readonly Family[] {
-  const labels = (member: MemberHealth): Labels => ({
-    cluster: ensemble,
-    sid: String(member.id ?? '?'),
-    host: hostOf(member),
-  })
-  const memberSamples = (value: (member: MemberHealth) => number | null) =>
-    members.flatMap((member): Sample[] => {
-      const sampleValue = value(member)
-      return sampleValue === null ? [] : [[labels(member), sampleValue]]
-    })
+function memberFamilies(result: HealthResult): readonly Family[] {
+  const { ensemble, members } = result
   const families = Object.entries(MEMBER_METRICS).map(([metricName, [name, type, help, divisor]]): Family => {
-    const samples = memberSamples((member) => {
-      const host = hostOf(member)
-      const metric = metrics.find(
-        (candidate) => candidate.name === metricName && candidate.host === host && candidate.member === member.id,
-      )
-      return metric === undefined ? null : metric.value / divisor
-    })
-    return { name: `zkops_${name}`, type, help, samples }
+    return { name: `zkops_${name}`, type, help, samples: metricSamples(result, metricName, divisor) }
   })
-  const zxidSamples = (part: (zxid: bigint) => bigint) =>
-    memberSamples(({ zxid }) => (zxid === null ? null : Number(part(zxid))))
-  const states = members.map((member): Sample => [{ ...labels(member), state: member.state }, 1])
+  const states = members.map((member): Sample => [{ ...memberLabels(ensemble, member), state: member.state }, 1])
   return [
     ...families,
     gauge('member_state', 'State of the member, in the state label.', states),
-    gauge('member_epoch', 'Epoch (upper 32 bits of the zxid).', zxidSamples(epochOf)),
+    gauge('member_epoch', 'Epoch (upper 32 bits of the zxid).', zxidSamples(result, epochOf)),
     gauge(
       'member_epoch_transactions',
       'Transactions in the current epoch (lower 32 bits of the zxid).',
-      zxidSamples(counterOf),
+      zxidSamples(result, counterOf),
     ),
   ]
 }
 
+function metricSamples({ ensemble, members, metrics }: HealthResult, metricName: string, divisor: number): Sample[] {
+  const candidates = metrics.filter(({ name }) => name === metricName)
+  const samples: Sample[] = []
+  for (const member of members) {
+    const host = hostOf(member)
+    const metric = candidates.find((candidate) => candidate.host === host && candidate.member === member.id)
+    if (metric !== undefined) samples.push([memberLabels(ensemble, member), metric.value / divisor])
+  }
+  return samples
+}
+
+function zxidSamples({ ensemble, members }: HealthResult, partOf: (zxid: bigint) => bigint): Sample[] {
+  const samples: Sample[] = []
+  for (const member of members) {
+    if (member.zxid !== null) samples.push([memberLabels(ensemble, member), Number(partOf(member.zxid))])
+  }
+  return samples
+}
+
+function memberLabels(cluster: string, member: MemberHealth): Labels {
+  return { cluster, sid: String(member.id ?? '?'), host: hostOf(member) }
+}
+
 const hostOf = ({ host, clientPort }: MemberHealth): string => hostText(host, clientPort)
-
-function familiesText(families: readonly Family[]): string {
-  return families
-    .filter(({ samples }) => samples.length > 0)
-    .map(({ name, type, help, samples }) =>
-      [
-        `# HELP ${name} ${help}`,
-        `# TYPE ${name} ${type}`,
-        ...samples.map(([labels, value]) => `${name}{${labelsText(labels)}} ${value}`),
-      ].join('\n'),
-    )
-    .join('\n')
-    .concat('\n')
-}
-
-function labelsText(labels: Labels): string {
-  return Object.entries(labels)
-    .map(([name, value]) => `${name}="${escapeLabel(value)}"`)
-    .join(',')
-}
-
-function escapeLabel(value: string): string {
-  return value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')
-}

@@ -11,34 +11,48 @@ import { colorByState, MEMBER_HEAD, memberCells } from '../ensemble/status.ts'
 import { isSetupLimit, notCheckedLines, notCheckedSummary } from './not-checked.ts'
 
 export function healthText(result: HealthResult, style: Style): string {
-  const { color, verbose } = style
-  const passedRules = result.checks
-    .filter(({ status }) => status === 'ok')
-    .map(({ code }) => code.slice('health.'.length))
-  const findings = verbose ? result.findings : result.findings.filter((finding) => !isSetupLimit(finding))
-  const notChecked = verbose ? notCheckedLines(result.checks) : notCheckedSummary(result)
-
-  // With --changes, the headline is RECOVERED if every change is the end of a fault and no silence is active. Without a
-  // list of changes, `isRecovered` is undefined and the ordinary status is shown.
-  const isRecovered = result.silence === null && result.changes?.every(({ kind }) => kind === 'ended')
-  const status = isRecovered
-    ? color.green('RECOVERED')
-    : color[STATUS_COLORS[result.status]](result.status.toUpperCase())
-  const silenceLine =
-    result.silence === null
-      ? ''
-      : `silenced until ${result.silence.until} by ${printable(result.silence.by)}: ${printable(result.silence.why)}\n`
   return [
-    `${color.bold(printable(result.ensemble))}: ${status}: ${ensembleSentence(result)}\n`,
-    silenceLine,
+    `${style.color.bold(printable(result.ensemble))}: ${statusText(result, style)}: ${ensembleSentence(result)}\n`,
+    silenceText(result),
     changesText(result),
-    findingsText(findings, style, passedRules.length),
-    ...notChecked.map((line) => `${printable(line)}\n`),
-    verbose && passedRules.length > 0 ? `passed: ${passedRules.join(', ')}\n` : '',
+    style.verbose ? fullChecksText(result, style) : briefChecksText(result, style),
     memberTable(result, style),
-    result.next === undefined || isRecovered ? '' : `next: ${printable(result.next)}\n`,
+    result.next === undefined || hasRecovered(result) ? '' : `next: ${printable(result.next)}\n`,
   ].join('')
 }
+
+/** Whether --changes has found only the ends of faults, and no silence is active. */
+function hasRecovered({ silence, changes }: HealthResult): boolean {
+  if (silence !== null || !changes) return false
+  return changes.every(({ kind }) => kind === 'ended')
+}
+
+function statusText(result: HealthResult, { color }: Style): string {
+  if (hasRecovered(result)) return color.green('RECOVERED')
+  return color[STATUS_COLORS[result.status]](result.status.toUpperCase())
+}
+
+function silenceText({ silence }: HealthResult): string {
+  if (silence === null) return ''
+  return `silenced until ${silence.until} by ${printable(silence.by)}: ${printable(silence.why)}\n`
+}
+
+function fullChecksText(result: HealthResult, style: Style): string {
+  const passed = passedRules(result)
+  const passedLine = passed.length === 0 ? '' : `passed: ${passed.join(', ')}\n`
+  return findingsText(result.findings, style, passed.length) + linesText(notCheckedLines(result.checks)) + passedLine
+}
+
+function briefChecksText(result: HealthResult, style: Style): string {
+  const findings = result.findings.filter((finding) => !isSetupLimit(finding))
+  return findingsText(findings, style, passedRules(result).length) + linesText(notCheckedSummary(result))
+}
+
+function passedRules({ checks }: HealthResult): string[] {
+  return checks.filter(({ status }) => status === 'ok').map(({ code }) => code.slice('health.'.length))
+}
+
+const linesText = (lines: readonly string[]): string => lines.map((line) => `${printable(line)}\n`).join('')
 
 const NO_STATE_NOTICE = 'No state is kept, so every run reports every fault. Pass --state with a writable file.\n'
 
