@@ -2,17 +2,15 @@
 
 import type { ChangeResult, Check } from '../../support/change.ts'
 import {
-  hasReason,
   nextStepOf,
   QUORUM_CHECK,
-  reasonText,
   STOP_REMOVED_LABEL,
   statesLimit,
   VERIFIED_EARLIER,
 } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
-import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
-import { findingsText, hiddenText } from './findings.ts'
+import { findingsText } from './findings.ts'
+import { countsText, isSetupGap } from './setup-gaps.ts'
 import { printable, type Style } from './style.ts'
 
 /** Check names in the JSON output must not change. Text output replaces these names with standard terms. */
@@ -74,15 +72,14 @@ export function verifiedText(
   return checksText(verified, style) + findingsText(findings, style)
 }
 
-/**
- * Whether a check has passed and has nothing more to say. A pass is still printed if it states a limit, tells the user
- * to stop a removed server, gives the quorum after a stopped roll, or is a warning.
- */
-const isOnlyCounted = ({ check, ok, detail }: Check): boolean =>
-  ok === true &&
-  !statesLimit(detail) &&
-  !detail.includes(STOP_REMOVED_LABEL) &&
-  ![QUORUM_CHECK, 'warning'].includes(check)
+/** Whether a check has passed and has nothing more to say. */
+function isOnlyCounted({ check, ok, detail }: Check): boolean {
+  if (ok !== true || check === 'warning') return false
+  // This check gives the quorum after a stopped roll.
+  if (check === QUORUM_CHECK) return false
+  const asksToStopServer = detail.includes(STOP_REMOVED_LABEL)
+  return !asksToStopServer && !statesLimit(detail)
+}
 
 function checkLine({ check, ok, detail }: Check, style: Style): string {
   if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`
@@ -97,43 +94,8 @@ function outcomeLabel(ok: Check['ok'], { color }: Style): string {
   return ok ? color.green('verified') : color.red('FAILED')
 }
 
-/**
- * A setup gap is missing access or configuration that prevents a check. Each entry has an instruction and the gaps that
- * it closes. Only the first entry that applies is shown.
- */
-const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
-  ['set exec in zkops.yaml', 'noHost', 'noExec', 'noFiles'],
-  ['set config in zkops.yaml', 'noConfig'],
-  ['pass the recovery directory', 'noRecovery'],
-  ['add mntr and conf to 4lw.commands.whitelist', 'noLeader', 'noMembership', 'noListInUse', 'noUptime'],
-  ["let exec run as the server's user", 'noUser', 'noProcess', 'noEnvironment'],
-  ['enable the AdminServer or set its port in zkops.yaml', 'noAdmin', 'noVotes'],
-  ['install bash or nc on the members', 'noProbe'],
-]
-
 /** The checks of a reconfig are numbered. PRE8 and POST8 test nothing, and only carry a reminder for the user. */
 export const isReminder = (check: string): boolean => /^(PRE|POST)8\b/.test(check)
-
-/** Whether a text names a gap of the setup, and gives no other reason. */
-export function isSetupGap(text: string): boolean {
-  let withoutGaps = text
-  for (const gap of Object.values(SETUP_GAPS)) {
-    withoutGaps = withoutGaps.replaceAll(reasonText(gap), '').replaceAll(gap, '')
-  }
-  return withoutGaps !== text && !hasReason(withoutGaps)
-}
-
-/**
- * Formats the line of counts, with advice on how to check more. `gaps` has the reason of each check that never runs.
- */
-export function countsText(counts: readonly string[], gaps: readonly string[], style: Style): string {
-  const isPresent = (gap: SetupGap): boolean => gaps.some((text) => text.includes(SETUP_GAPS[gap]))
-  const step = STEPS_THAT_CLOSE_GAPS.find(([, ...closedGaps]) => closedGaps.some(isPresent))?.[0]
-  const parts = [...counts]
-  if (gaps.length > 0) parts.push(`${gaps.length} not checked`)
-  const summary = parts.join(', ')
-  return hiddenText(step === undefined ? summary : `${summary}; to check more, ${step}`, style)
-}
 
 const NUMBERED_LABEL = /(?<=^|[ (])(PRE|POST)\d+:? /g
 

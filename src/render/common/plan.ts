@@ -5,10 +5,11 @@ import type { ChangeResult, Plan, PlanResult, Refusal } from '../../support/chan
 import type { Finding } from '../../support/finding.ts'
 import { clausesOf, NOTHING_TO_UNDO, PASSED_NOTE, statesLimit, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
-import { checksText, countsText, isSetupGap, withoutLabels } from './checks.ts'
+import { checksText, withoutLabels } from './checks.ts'
 import { findingsText } from './findings.ts'
 import { hasCountedLoss, planLossText } from './plan-loss.ts'
 import { stepLines } from './plan-steps.ts'
+import { countsText, isSetupGap } from './setup-gaps.ts'
 import { printable, type Style } from './style.ts'
 
 /** These changes never discard transactions, so their plans omit "loses: nothing" without --verbose. */

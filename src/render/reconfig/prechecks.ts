@@ -4,7 +4,8 @@ import type { PreCheck } from '../../operations/reconfig/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
 import { precheckMessage, soleReasonOf } from '../../support/plan-phrases.ts'
-import { countsText, isReminder, isSetupGap } from '../common/checks.ts'
+import { isReminder } from '../common/checks.ts'
+import { countsText, isSetupGap } from '../common/setup-gaps.ts'
 import { printable, type Style } from '../common/style.ts'
 
 export type PreChecks = readonly PreCheck[]

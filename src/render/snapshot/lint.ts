@@ -2,7 +2,8 @@ import type { LintSnapshotResult } from '../../operations/snapshot/lint/lint.ts'
 import { bySeverity, type Finding, type Severity } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { countOf, countText } from '../common/amounts.ts'
-import { findingsText, findingText, isNote } from '../common/findings.ts'
+import { findingsText, findingText } from '../common/findings.ts'
+import { isNote } from '../common/notes.ts'
 import { printable, type Style } from '../common/style.ts'
 
 interface GroupFormat {

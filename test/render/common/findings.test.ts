@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { listExplanations } from '../../../src/operations/meta/explain.ts'
-import { ESSENTIAL_CODES, findingsText, isNote } from '../../../src/render/common/findings.ts'
+import { findingsText } from '../../../src/render/common/findings.ts'
+import { ESSENTIAL_CODES, isNote } from '../../../src/render/common/notes.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import type { Finding } from '../../../src/support/finding.ts'
 import { LIMITS } from '../../../src/support/plan-phrases.ts'

@@ -1,0 +1,41 @@
+/*
+ * A setup gap is missing access or configuration that prevents a check. It is the same on every run, so such checks
+ * are only counted, with one instruction that would enable more of them.
+ */
+
+import { hasReason, reasonText } from '../../support/plan-phrases.ts'
+import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
+import { hiddenText } from './findings.ts'
+import type { Style } from './style.ts'
+
+/** Each entry has an instruction and the gaps that it closes. Only the first entry that applies is shown. */
+const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
+  ['set exec in zkops.yaml', 'noHost', 'noExec', 'noFiles'],
+  ['set config in zkops.yaml', 'noConfig'],
+  ['pass the recovery directory', 'noRecovery'],
+  ['add mntr and conf to 4lw.commands.whitelist', 'noLeader', 'noMembership', 'noListInUse', 'noUptime'],
+  ["let exec run as the server's user", 'noUser', 'noProcess', 'noEnvironment'],
+  ['enable the AdminServer or set its port in zkops.yaml', 'noAdmin', 'noVotes'],
+  ['install bash or nc on the members', 'noProbe'],
+]
+
+/** Whether a text names a gap of the setup, and gives no other reason. */
+export function isSetupGap(text: string): boolean {
+  let withoutGaps = text
+  for (const gap of Object.values(SETUP_GAPS)) {
+    withoutGaps = withoutGaps.replaceAll(reasonText(gap), '').replaceAll(gap, '')
+  }
+  return withoutGaps !== text && !hasReason(withoutGaps)
+}
+
+/**
+ * Formats the line of counts, with advice on how to check more. `gaps` has the reason of each check that never runs.
+ */
+export function countsText(counts: readonly string[], gaps: readonly string[], style: Style): string {
+  const isPresent = (gap: SetupGap): boolean => gaps.some((text) => text.includes(SETUP_GAPS[gap]))
+  const step = STEPS_THAT_CLOSE_GAPS.find(([, ...closedGaps]) => closedGaps.some(isPresent))?.[0]
+  const parts = [...counts]
+  if (gaps.length > 0) parts.push(`${gaps.length} not checked`)
+  const summary = parts.join(', ')
+  return hiddenText(step === undefined ? summary : `${summary}; to check more, ${step}`, style)
+}
