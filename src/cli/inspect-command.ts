@@ -1,4 +1,5 @@
-import { inspectionText, type View } from '../render/inspect/common.ts'
+import type { View } from '../render/inspect/common.ts'
+import { inspectionText } from '../render/inspect/inspection.ts'
 import type { TaskContext } from '../support/progress.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { exitCodeOfFindings } from './exit-codes.ts'

@@ -11,7 +11,18 @@ import { plural } from '../../support/plural.ts'
 import { countOf, countText, spanText } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
 import { columns } from '../common/table.ts'
-import { ageText, type Block, blockView, firstRows, joined, listRow, MAX_ROWS, type Rows, type View } from './common.ts'
+import {
+  ageText,
+  type Block,
+  blockView,
+  firstNames,
+  firstRows,
+  joined,
+  listRow,
+  MAX_ROWS,
+  type Rows,
+  type View,
+} from './common.ts'
 
 /** If all entries are healthy, up to this many are shown in full. */
 const MAX_HEALTHY_ENTRIES = 10
@@ -43,25 +54,28 @@ export const CLICKHOUSE_VIEW: View<ClickHouseEntry> = {
 }
 
 function summaryRows(entries: readonly ClickHouseEntry[]): Rows {
-  const totalRow = (label: string, kind: ClickHouseEntry['kind']): Rows => {
-    const entriesOfKind = entries.filter((entry) => entry.kind === kind)
-    const unhealthyCount = entriesOfKind.filter(({ problems }) => problems > 0).length
-    return entriesOfKind.length === 0
-      ? []
-      : [[label, `${countText(entriesOfKind.length)}, ${countText(unhealthyCount)} with problems`]]
-  }
+  const entriesOf = (kind: ClickHouseEntry['kind']) => entries.filter((entry) => entry.kind === kind)
   const replicas = entries.flatMap((entry) => (entry.kind === 'table' ? entry.replicas : []))
+  return [
+    ...totalRow('tables', entriesOf('table')),
+    ...replicaTotalRow(replicas),
+    ...listRow('inactive', inactiveReplicaNames(replicas)),
+    ...totalRow('databases', entriesOf('database')),
+    ...totalRow('DDL queues', entriesOf('ddl-queue')),
+  ]
+}
+
+function totalRow(label: string, entries: readonly ClickHouseEntry[]): Rows {
+  if (entries.length === 0) return []
+  const unhealthyCount = entries.filter(({ problems }) => problems > 0).length
+  return [[label, `${countText(entries.length)}, ${countText(unhealthyCount)} with problems`]]
+}
+
+function replicaTotalRow(replicas: readonly Replica[]): Rows {
+  if (replicas.length === 0) return []
   // `active` is null if the state of a replica is unknown. Such a replica counts as neither active nor inactive.
   const activeCount = replicas.filter((replica) => replica.active === true).length
-  const replicaRows =
-    replicas.length === 0 ? [] : [['replicas', `${countText(replicas.length)}, ${countText(activeCount)} active`]]
-  return [
-    ...totalRow('tables', 'table'),
-    ...replicaRows,
-    ...listRow('inactive', inactiveReplicaNames(replicas)),
-    ...totalRow('databases', 'database'),
-    ...totalRow('DDL queues', 'ddl-queue'),
-  ]
+  return [['replicas', `${countText(replicas.length)}, ${countText(activeCount)} active`]]
 }
 
 /** Replicas are usually named after their server, so this shows which servers are down. */
@@ -137,8 +151,7 @@ function queueBlock({ tasks, unfinished }: DdlQueue): Block {
       name,
       statement ?? '',
       ageText(ageMs),
-      // Only the value cell of `listRow` is used, which shortens a long list of names.
-      `waits for ${listRow('', waitingFor)[0]?.[1]}`,
+      `waits for ${firstNames(waitingFor)}`,
     ]),
   }
 }

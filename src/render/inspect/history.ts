@@ -20,17 +20,21 @@ const EVENT_HEAD = ['TIME (UTC)', 'ZXID', 'PATH', 'EVENT']
 
 export function historyLines({ fromZxid, toZxid, events, locks }: History, style: Style): readonly string[] {
   const range = fromZxid === null || toZxid === null ? '' : ` from ${hex64(fromZxid)} to ${hex64(toZxid)}`
+  const title = `History${range}:${events.length === 0 ? ' no events.' : ''}`
+  const eventLines = events.length === 0 ? [] : headedColumns(EVENT_HEAD, events.map(eventRow), style)
+  return [title, ...eventLines, ...lockTotalLines(locks, style)]
+}
+
+function lockTotalLines(locks: History['locks'], style: Style): readonly string[] {
+  if (locks.length === 0) return []
   const lockRows = locks.map(({ path, acquired, broken, expired, gaveUp, hold, wait }) => [
     printable(path),
     ...[acquired, broken, expired, gaveUp].map(String),
     ...[hold, wait].map(meanAndMaxText),
   ])
   const lockHead = ['LOCK', 'ACQUIRED', 'BROKEN', 'EXPIRED', 'GAVE UP', 'HOLD MEAN / MAX', 'WAIT MEAN / MAX']
-
-  const title = `History${range}:${events.length === 0 ? ' no events.' : ''}`
-  const eventLines = events.length === 0 ? [] : headedColumns(EVENT_HEAD, events.map(eventRow), style)
-  if (lockRows.length === 0) return [title, ...eventLines]
-  return [title, ...eventLines, '', ...headedColumns(lockHead, lockRows, style, [1, 2, 3, 4])]
+  const rightAligned = [1, 2, 3, 4]
+  return ['', ...headedColumns(lockHead, lockRows, style, rightAligned)]
 }
 
 function eventRow(event: AppEvent): readonly string[] {

@@ -18,30 +18,40 @@ import {
 
 const SHOWN_PROMOTIONS = 3
 
-export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', (cluster) => {
-  const { scope, group, leader, leaderKnown, leaderSince, members, synchronousMode, switchover, timelines } = cluster
-  return {
-    title: joined(
-      `Patroni ${cluster.standbyCluster ? 'standby ' : ''}cluster ${scope}`,
-      group !== null && `group ${group}`,
-      cluster.paused && 'paused',
-      synchronousMode !== null && synchronousMode !== 'off' && `synchronous mode ${synchronousMode}`,
-    ),
-    rows: [
-      ['leader', leaderKnown ? (leader ?? 'none') + sinceText(leaderSince) : 'not checked'],
-      ...memberRows(members),
-      ...listRow('left recently', cluster.absentMembers),
-      ...optionalRow('switchover', switchover, switchoverText),
-      // A history entry names the timeline that a promotion ended, so the new leader's timeline is one higher.
-      ...timelines
-        .slice(-SHOWN_PROMOTIONS)
-        .map(({ timeline, time, newLeader }) => [
-          `timeline ${timeline + 1}`,
-          `${newLeader ?? 'unknown member'} promoted, ${timeText(time)}`,
-        ]),
-    ],
-  }
-})
+export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', (cluster) => ({
+  title: titleText(cluster),
+  rows: [
+    ['leader', leaderText(cluster)],
+    ...memberRows(cluster.members),
+    ...listRow('left recently', cluster.absentMembers),
+    ...optionalRow('switchover', cluster.switchover, switchoverText),
+    ...promotionRows(cluster),
+  ],
+}))
+
+function titleText({ standbyCluster, scope, group, paused, synchronousMode }: PatroniCluster): string {
+  const isSynchronous = synchronousMode !== null && synchronousMode !== 'off'
+  return joined(
+    `Patroni ${standbyCluster ? 'standby ' : ''}cluster ${scope}`,
+    group !== null && `group ${group}`,
+    paused && 'paused',
+    isSynchronous && `synchronous mode ${synchronousMode}`,
+  )
+}
+
+function leaderText({ leader, leaderKnown, leaderSince }: PatroniCluster): string {
+  if (!leaderKnown) return 'not checked'
+  return (leader ?? 'none') + sinceText(leaderSince)
+}
+
+/** A history entry names the timeline that a promotion ended, so the new leader's timeline is one higher. */
+function promotionRows({ timelines }: PatroniCluster): Rows {
+  const latestEntries = timelines.slice(-SHOWN_PROMOTIONS)
+  return latestEntries.map(({ timeline, time, newLeader }) => [
+    `timeline ${timeline + 1}`,
+    `${newLeader ?? 'unknown member'} promoted, ${timeText(time)}`,
+  ])
+}
 
 function memberRows(members: PatroniCluster['members']): Rows {
   if (members === null) return [['members', 'not checked']]

@@ -11,7 +11,17 @@ import { hostText } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'
 import { baseName } from '../../support/znode-path.ts'
 import { countText } from '../common/amounts.ts'
-import { ageText, blockView, dataText, firstRows, joined, sessionText, timeText, type View } from './common.ts'
+import {
+  ageText,
+  blockView,
+  dataText,
+  firstRows,
+  joined,
+  optionalRow,
+  sessionText,
+  timeText,
+  type View,
+} from './common.ts'
 
 function participantCells({ data, session, ageMs, fencingToken, client, watchers }: Participant): readonly string[] {
   // The client is shown if it is known, and the number of watchers only if there are several.
@@ -48,30 +58,25 @@ export const ELECTIONS_VIEW: View<Election> = blockView('elections', (election) 
   ],
 }))
 
-export const QUEUES_VIEW: View<Queue> = blockView('queues', (queue) => {
-  const {
-    recipe,
-    items: itemCount,
-    taken: takenCount,
-    znodes: znodeCount,
-    head: headValue,
-    headNode,
-    headDue,
-    oldest,
-    lockPath,
-    sequence,
-  } = queue
+export const QUEUES_VIEW: View<Queue> = blockView('queues', (queue) => ({
+  title: queue.recipe + headroomText(queue.sequence),
+  rows: [
+    ['items', itemCountText(queue)],
+    ...optionalRow('taken', queue.lockPath, (lockPath) => `${countText(queue.taken)} (in ${lockPath})`),
+    ['next', nextItemText(queue)],
+    ['oldest', ageText(queue.oldest.ageMs) || 'unknown'],
+  ],
+}))
+
+function itemCountText({ items, znodes }: Queue): string {
+  return znodes === items ? countText(items) : `${countText(items)} in ${plural(znodes, 'znode')}`
+}
+
+function nextItemText({ head, headNode, headDue }: Queue): string {
+  if (headNode === null) return 'none available'
   const dueNote = headDue === null ? '' : `, due ${timeText(headDue)}`
-  return {
-    title: recipe + headroomText(sequence),
-    rows: [
-      ['items', countText(itemCount) + (znodeCount === itemCount ? '' : ` in ${plural(znodeCount, 'znode')}`)],
-      ...(lockPath === null ? [] : [['taken', `${countText(takenCount)} (in ${lockPath})`]]),
-      ['next', headNode === null ? 'none available' : dataText(headValue) + dueNote],
-      ['oldest', ageText(oldest.ageMs) || 'unknown'],
-    ],
-  }
-})
+  return dataText(head) + dueNote
+}
 
 export const SERVICES_VIEW: View<Service> = blockView('services', ({ recipe, instances, consumers }) => ({
   title: joined(recipe, plural(instances.length, 'instance'), consumers !== null && plural(consumers, 'consumer')),

@@ -5,25 +5,44 @@ import type { SolrCollection } from '../../apps/solr/collections.ts'
 import type { OverseerQueue } from '../../apps/solr/overseer-queues.ts'
 import type { SolrShard } from '../../apps/solr/shard.ts'
 import { countOf } from '../common/amounts.ts'
-import { ageText, blockView, firstRows, listRow, MAX_ROWS, type Rows, sinceText, type View } from './common.ts'
+import {
+  ageText,
+  blockView,
+  firstNames,
+  firstRows,
+  listRow,
+  MAX_ROWS,
+  type Rows,
+  sinceText,
+  type View,
+} from './common.ts'
 
 export const SOLR_VIEW: View<SolrCluster> = blockView('Solr clusters', (cluster) => {
-  const { liveNodes, downNodes, overseer, queues, collections } = cluster
+  const { downNodes, queues, collections } = cluster
   // The overseer has two queues: state updates, and requests to the Collections API.
   const [updateQueue, requestQueue] = queues
-  const noNodesText = liveNodes === null ? 'not checked' : 'none'
   return {
     title: `SolrCloud, ${collectionsText(collections)}`,
     rows: [
-      ...(liveNodes?.length ? listRow('live nodes', liveNodes) : [['live nodes', noNodesText]]),
+      ['live nodes', liveNodesText(cluster)],
       ...listRow('down nodes', downNodes),
-      ['overseer', overseer === null ? 'none' : (overseer.node ?? 'not checked') + sinceText(overseer.since)],
+      ['overseer', overseerText(cluster)],
       ['queued updates', queueText(updateQueue!)],
       ['queued requests', queueText(requestQueue!)],
       ...shardRows(collections ?? []),
     ],
   }
 })
+
+function liveNodesText({ liveNodes }: SolrCluster): string {
+  if (liveNodes === null) return 'not checked'
+  return liveNodes.length === 0 ? 'none' : firstNames(liveNodes)
+}
+
+function overseerText({ overseer }: SolrCluster): string {
+  if (overseer === null) return 'none'
+  return (overseer.node ?? 'not checked') + sinceText(overseer.since)
+}
 
 function queueText({ items: itemCount, oldest }: OverseerQueue): string {
   if (itemCount === null) return 'not checked'
@@ -38,17 +57,18 @@ function shardRank({ problem, health }: SolrShard): number {
   return health === 'RED' ? RANK.red : RANK.problem
 }
 
+function collectionRows({ name, shards, problem, readOnly }: SolrCollection): { row: string[]; rank: number }[] {
+  // A collection whose shards are unknown gets a single row, which is listed among the problems.
+  if (shards === null) return [{ row: [name, problem === null ? 'not checked' : 'no state'], rank: RANK.problem }]
+  return shards.map((shard) => ({
+    row: [`${name}/${shard.name}`, shardText(shard) + (readOnly ? ', read-only' : '')],
+    rank: shardRank(shard),
+  }))
+}
+
 /** The shards with problems come first. The others are listed only if all of them fit, or if there is one collection. */
 function shardRows(collections: readonly SolrCollection[]): Rows {
-  const rankedRows = collections.flatMap(({ name, shards, problem, readOnly }) => {
-    // A collection whose shards are unknown gets a single row, which is listed among the problems.
-    if (shards === null) return [{ row: [name, problem === null ? 'not checked' : 'no state'], rank: RANK.problem }]
-    return shards.map((shard) => ({
-      row: [`${name}/${shard.name}`, shardText(shard) + (readOnly ? ', read-only' : '')],
-      rank: shardRank(shard),
-    }))
-  })
-
+  const rankedRows = collections.flatMap(collectionRows)
   const hidesHealthyShards = rankedRows.length > MAX_ROWS && collections.length > 1
   const listedRows = rankedRows
     .filter(({ rank }) => !hidesHealthyShards || rank < RANK.healthy)
