@@ -19,6 +19,7 @@ import { basename } from 'node:path'
 import { changeLockFor, type RunLocked } from '../../change/files/change-lock.ts'
 import type { OfflineChange } from '../../change/files/guard.ts'
 import { readConfig } from '../../config/files/read-member.ts'
+import { MIN_RETAINED_SNAPSHOTS } from '../../config/profiles/space.ts'
 import { type LogFile, listLogs, logsFrom, rootOf, type SnapshotFile } from '../../datadir/data-files.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
@@ -70,15 +71,12 @@ export interface PurgeScope {
   readonly noOpPlan: Plan
 }
 
-/** The default and the minimum of autopurge.snapRetainCount. */
-const MIN_RETAINED = 3
-
 /** The number of snapshots that the server's own purge would keep. */
 function configuredRetention({ layout }: DataLocation): number {
   const config = layout?.config.value
-  if (!config) return MIN_RETAINED
+  if (!config) return MIN_RETAINED_SNAPSHOTS
   const retainCount = Number(readConfig(config).settings.get('autopurge.snapRetainCount')?.value)
-  return Number.isNaN(retainCount) ? MIN_RETAINED : Math.max(retainCount, MIN_RETAINED)
+  return Number.isNaN(retainCount) ? MIN_RETAINED_SNAPSHOTS : Math.max(retainCount, MIN_RETAINED_SNAPSHOTS)
 }
 
 function withRetention(request: PurgeOptions, location: DataLocation): PurgeOptions {
