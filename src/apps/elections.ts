@@ -3,11 +3,10 @@ import { plural } from '../support/plural.ts'
 import type { Context, Inspectable, Module } from './application.ts'
 import { lockLayout } from './locks.ts'
 import type { TreeNode } from './node.ts'
+import { checkConnected, checkWaitQueue } from './recipes/checks.ts'
 import {
   type Confidence,
   type Contender,
-  checkConnected,
-  checkWaitQueue,
   confidenceOf,
   contendersIn,
   LIBRARY_NAMES,

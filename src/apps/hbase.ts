@@ -1,4 +1,5 @@
 /* An HBase cluster: its masters, its region servers and the location of hbase:meta. */
+
 import {
   decodeClusterId,
   decodeMaster,
@@ -129,7 +130,10 @@ async function readCluster(root: TreeNode, context: Context): Promise<HbaseClust
     const message = `the cluster has no active master and ${plural(cluster.backupMasters.length, 'backup master')}`
     context.report.add('hbase.no-master', 'warning', message, { path: root.path })
   }
-  checkServers(root, cluster, context)
+  const isUnregistered = unregisteredServerTest(root, cluster)
+  checkMeta(cluster, isUnregistered, context)
+  checkDuplicateServers(cluster, context)
+  checkReplicationQueues(root, isUnregistered, context)
   return cluster
 }
 
@@ -155,25 +159,34 @@ function readPeers(replication: TreeNode | undefined, context: Context): Promise
   return Promise.all(peers.map(readPeer))
 }
 
-/**
- * Reports an unavailable hbase:meta, addresses that are registered twice, and replication queues of stopped servers.
- */
-function checkServers(root: TreeNode, { path, meta, master, regionServers }: HbaseCluster, { report }: Context): void {
+type ServerTest = (name: string) => boolean
+
+/** If the list of region servers is unreadable, no server counts as unregistered. */
+function unregisteredServerTest(root: TreeNode, { master, regionServers }: HbaseCluster): ServerTest {
   // HBase 1 can host hbase:meta on the master, so that counts as a server too.
   const runningServers = new Set(regionServers.map(serverText))
   if (master !== null) runningServers.add(serverText(master))
-  const isUnregistered = (name: string): boolean => !root.child('rs')!.unreadable && !runningServers.has(name)
-  if (meta !== null && (meta.state !== 'open' || isUnregistered(serverText(meta.server)))) {
-    const server = serverText(meta.server)
-    const message = `hbase:meta is ${meta.state} on ${server}${isUnregistered(server) ? ', which is not registered' : ''}`
-    report.add('hbase.meta-unavailable', 'warning', message, { path })
-  }
+  return (name) => !root.child('rs')!.unreadable && !runningServers.has(name)
+}
+
+function checkMeta({ path, meta }: HbaseCluster, isUnregistered: ServerTest, { report }: Context): void {
+  if (meta === null) return
+  const server = serverText(meta.server)
+  if (meta.state === 'open' && !isUnregistered(server)) return
+  const message = `hbase:meta is ${meta.state} on ${server}${isUnregistered(server) ? ', which is not registered' : ''}`
+  report.add('hbase.meta-unavailable', 'warning', message, { path })
+}
+
+function checkDuplicateServers({ path, regionServers }: HbaseCluster, { report }: Context): void {
   for (const [address, { length: registrationCount }] of groupBy(regionServers, hostPort)) {
     if (registrationCount > 1) {
       report.add('hbase.duplicate-server', 'warning', `${address} is registered ${registrationCount} times`, { path })
     }
   }
+}
 
+function checkReplicationQueues(root: TreeNode, isUnregistered: ServerTest, { report }: Context): void {
+  const { path } = root
   const queueOwners = root.child('replication')?.child('rs')?.sortedChildren() ?? []
   const stoppedOwners = queueOwners
     .filter(({ name, childCount }) => childCount > 0 && isUnregistered(name))

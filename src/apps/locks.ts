@@ -5,10 +5,10 @@ import { plural } from '../support/plural.ts'
 import { parentPath } from '../support/znode-path.ts'
 import type { Context, Inspectable, Module } from './application.ts'
 import type { TreeNode } from './node.ts'
+import { checkWaitQueue } from './recipes/checks.ts'
 import {
   type Confidence,
   type Contender,
-  checkWaitQueue,
   confidenceOf,
   contendersIn,
   LIBRARY_NAMES,

@@ -43,17 +43,26 @@ export function assignLocks(directory: TreeNode, layouts: readonly QueueLayout[]
   const [firstChild] = directory.children()
   if (firstChild === undefined || firstChild.session === null || !firstChild.name.startsWith('queue-')) return
   const lockNodes = [...directory.children()]
-  const existedBefore = (item: TreeNode | undefined, lock: TreeNode): boolean =>
-    item !== undefined && (item.znode?.stat.czxid ?? 0n) < (lock.znode?.stat.czxid ?? 0n)
-  const [bestMatch] = layouts
-    .map((layout) => ({
-      layout,
-      matches: lockNodes.filter((lock) => existedBefore(layout.directory.child(lock.name), lock)),
-    }))
-    .filter(({ matches }) => matches.length > 0)
-    .map((match) => ({ ...match, similarity: pathSimilarity(match.layout.path, directory.path) }))
-    .sort((a, b) => b.matches.length - a.matches.length || b.similarity - a.similarity)
+  const matches: LockMatch[] = []
+  for (const layout of layouts) {
+    const lockedCount = lockNodes.filter((lock) => hasOlderItem(layout, lock)).length
+    if (lockedCount > 0) matches.push({ layout, lockedCount, similarity: pathSimilarity(layout.path, directory.path) })
+  }
+
+  const [bestMatch] = matches.sort((a, b) => b.lockedCount - a.lockedCount || b.similarity - a.similarity)
   if (bestMatch !== undefined) bestMatch.layout.locks = directory
+}
+
+interface LockMatch {
+  readonly layout: QueueLayout
+  readonly lockedCount: number
+  readonly similarity: number
+}
+
+/** Whether the queue has an item of the lock's name that was created before the lock. */
+function hasOlderItem({ directory }: QueueLayout, lock: TreeNode): boolean {
+  const item = directory.child(lock.name)
+  return item !== undefined && (item.znode?.stat.czxid ?? 0n) < (lock.znode?.stat.czxid ?? 0n)
 }
 
 /** The length of the common prefix, plus the length of the queue's name if the lock path has it (`/locks/NAME`). */

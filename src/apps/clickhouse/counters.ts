@@ -1,12 +1,12 @@
 /* Finds sequence counters that would reuse a number. Copying a tree by recreating its znodes resets the counters. */
+
 import type { Count } from '../../support/json-types.ts'
 import { childCreateCount } from '../../znodes/source.ts'
 import type { Context } from '../application.ts'
 import { compareText, type TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
+import { findSuspectBlockCounters, type UsedNumbers } from './block-counters.ts'
 import type { TableNodes } from './layout.ts'
-import { ascii, summarizeParts } from './parts.ts'
-import type { ReplicaFacts } from './replica.ts'
 
 export interface CounterBehind {
   /** @description Relative to the table, such as block_numbers/202601 or log. */
@@ -17,16 +17,8 @@ export interface CounterBehind {
   readonly highest: Count
 }
 
-export interface UsedNumbers {
-  readonly replicas: readonly ReplicaFacts[]
-  readonly log: readonly number[]
-  readonly mutations: readonly number[]
-}
-
 /** The highest number if none is in use. Every counter is above it. */
 const NONE_USED = -1
-/** The partition of a patch part is named after the partition that it patches. */
-const PATCH_PREFIX = /^patch-[0-9a-f]{32}-/
 const KEEPER_MARKER = '/keeper/api_version'
 
 /** Finds the counters that are not above the highest number in use in the survey, and maps each to that number. */
@@ -88,55 +80,4 @@ export async function confirmCounters(
     )
   }
   return countersBehind
-}
-
-/** Compares the block counter of each partition with the highest numbers in the names of the partition's parts. */
-function findSuspectBlockCounters(
-  counters: TreeNode | undefined,
-  usedNumbers: UsedNumbers,
-  report: Report,
-): Map<string, number> {
-  const suspects = new Map<string, number>()
-  if (counters === undefined || counters.unreadable) return suspects
-  const counterByPartition = new Map<string, TreeNode>()
-  counters.eachChildName((name, at) => counterByPartition.set(ascii(name, name.length), counters.childAt(at)))
-  const isPartition = (id: string): boolean => counterByPartition.has(id)
-  const partDirectoriesOf = (replicas: readonly ReplicaFacts[]): TreeNode[] =>
-    replicas.flatMap(({ parts }) => parts ?? [])
-  const directories = partDirectoriesOf(filterOrAll(usedNumbers.replicas, ({ replica }) => replica.lost !== true))
-  const { partitions, invalid: invalidName } = summarizeParts(directories, isPartition)
-  if (invalidName !== null) {
-    const part = directories.map((directory) => directory.child(invalidName)).find((node) => node !== undefined)
-    if (part !== undefined) report.unparsable(part.path, 'the name of a part', part.dataBytes)
-  }
-
-  let activePartitions: ReadonlyMap<string, unknown> | undefined
-  const recordIfBehind = (id: string, highest: number): void => {
-    if (highest < 0) return
-    const counter = counterByPartition.get(id)
-    if (counter === undefined) {
-      // A stopped replica still lists the parts of a partition that has since been removed (DROP and FORGET PARTITION),
-      // so a missing counter is suspect only if an active replica has the partition.
-      const activeReplicas = filterOrAll(usedNumbers.replicas, ({ replica }) => replica.active === true)
-      activePartitions ??= summarizeParts(partDirectoriesOf(activeReplicas), isPartition).partitions
-      if (!activePartitions.has(id)) return
-    } else if (counter.creates === null || counter.creates > highest) {
-      return
-    }
-    const znode = `block_numbers/${id}`
-    suspects.set(znode, Math.max(highest, suspects.get(znode) ?? 0))
-  }
-
-  for (const [id, { block, mutation }] of partitions) {
-    const patchedId = id.replace(PATCH_PREFIX, '')
-    recordIfBehind(isPartition(id) ? id : patchedId, block)
-    // An attached part can keep the mutation version of another table, which matters only if this one has mutations.
-    if (usedNumbers.mutations.length > 0) recordIfBehind(patchedId, mutation)
-  }
-  return suspects
-}
-
-/** The items that pass the test, or all if none does. */
-function filterOrAll<T>(items: readonly T[], test: (item: T) => boolean): readonly T[] {
-  return items.some(test) ? items.filter(test) : items
 }

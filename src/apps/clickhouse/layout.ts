@@ -1,13 +1,11 @@
 /* The znodes of replicated tables, Replicated databases and the queue of ON CLUSTER statements. */
-import { baseName, parentPath } from '../../support/znode-path.ts'
-import type { Skipped } from '../../znodes/source.ts'
-import { covered, uncoveredIn } from '../coverage.ts'
+
 import { childPicker, distinctNodes, type TreeNode } from '../node.ts'
 import type { Survey } from '../survey.ts'
 
 /** Every release creates these in one transaction. */
 export const TABLE_CHILDREN = ['metadata', 'columns', 'log', 'blocks', 'block_numbers', 'replicas'] as const
-const OPTIONAL_CHILDREN = [
+export const OPTIONAL_CHILDREN = [
   'nonincrement_block_numbers',
   'leader_election',
   'mutations',
@@ -19,7 +17,7 @@ const OPTIONAL_CHILDREN = [
 const MIN_CHILDREN = 5
 
 /** These children do not count towards `MIN_CHILDREN`. */
-const STATE_CHILDREN = ['quorum', 'lost_part_count'] as const
+export const STATE_CHILDREN = ['quorum', 'lost_part_count'] as const
 
 const pickTable = childPicker([...TABLE_CHILDREN, ...OPTIONAL_CHILDREN, ...STATE_CHILDREN])
 export const pickReplica = childPicker([
@@ -82,42 +80,4 @@ export function findDdlQueues(survey: Survey): readonly TreeNode[] {
   return distinctNodes([...tasks.flatMap((task) => task.parent ?? []), ...defaultQueues]).filter(
     (queue) => queue.someChild(({ name }) => TASK.test(name)) && queue.sibling('max_log_ptr') === undefined,
   )
-}
-
-/** The children of a table that hold definitions, hashes and short-lived locks. The checks do not use them. */
-const BOOKKEEPING = [
-  ...'columns blocks async_blocks deduplication_hashes nonincrement_block_numbers temp'.split(' '),
-  ...'pinned_part_uuids alter_partition_version lightweight_updates table_shared_id'.split(' '),
-]
-
-export const uncoveredInTable = uncoveredIn({
-  ...covered([...TABLE_CHILDREN, ...OPTIONAL_CHILDREN, ...STATE_CHILDREN, ...BOOKKEEPING].join(' ')),
-  quorum: covered('status last_part'),
-  zero_copy_s3: {},
-  zero_copy_hdfs: {},
-})
-
-export const uncoveredInDatabase = uncoveredIn(
-  covered('log replicas max_log_ptr counter metadata logs_to_keep first_replica_database_name'),
-)
-
-/** These are checked only for existence. */
-const EXISTENCE_ONLY = /\/(zero_copy_\w+\/shared\/[^/]+|quorum\/(last_part|(parallel|failed_parts)\/[^/]+))$/
-const COUNT_ONLY = /\/(log\/(log|query)-|mutations\/|replicas\/[^/]+\/queue\/queue-)\d{10}$/
-const PART = /\/replicas\/[^/]+\/parts\/[^/]+_\d+_\d+$/
-
-/**
- * Limits a live walk, because most of the tree is parts, log entries and block hashes. Returns 'stat' if the name of
- * the znode is enough, false if the znode must be walked, and undefined to leave the choice to the caller.
- */
-export function skipModeFor(path: string, siblings: readonly string[]): Skipped | undefined {
-  if (COUNT_ONLY.test(path) || PART.test(path)) return 'stat'
-  const name = baseName(path)
-  // The siblings distinguish a table's `blocks` znode, for example, from a table of that name.
-  if (BOOKKEEPING.includes(name) && siblings.includes('block_numbers') && siblings.includes('replicas')) return 'stat'
-  if (name === 'metadata' && siblings.includes('max_log_ptr')) return 'stat'
-  if (EXISTENCE_ONLY.test(path)) return 'stat'
-  const isInReplica = baseName(parentPath(parentPath(path))) === 'replicas' && siblings.includes('log_pointer')
-  if (isInReplica) return name === 'is_active' || name === 'queue' || name === 'parts' ? false : 'stat'
-  return undefined
 }

@@ -2,19 +2,13 @@
 
 import { plural } from '../../support/plural.ts'
 import { type Context, type Module, wholeSubtree } from '../application.ts'
+import { skipModeFor, uncoveredInDatabase, uncoveredInTable } from './coverage.ts'
 import { type Database, readDatabase } from './database.ts'
 import { type DdlQueue, readDdlQueue } from './ddl.ts'
 import { entriesText } from './formats.ts'
-import {
-  findDatabases,
-  findDdlQueues,
-  hasActiveReplica,
-  isHeld,
-  skipModeFor,
-  uncoveredInDatabase,
-  uncoveredInTable,
-} from './layout.ts'
-import { type Table, tableReader } from './table.ts'
+import { findDatabases, findDdlQueues, hasActiveReplica, isHeld } from './layout.ts'
+import type { Table } from './table.ts'
+import { tableReader } from './table-reader.ts'
 
 export type ClickHouseEntry = Table | Database | DdlQueue
 

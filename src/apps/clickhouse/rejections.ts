@@ -8,10 +8,11 @@ import { ageOf, type Context, parseValue, readParsed } from '../application.ts'
 import { childPicker, type TreeNode } from '../node.ts'
 import { shell } from '../quoting.ts'
 import { abbreviateList } from '../report.ts'
+import { hasBacklog } from './backlog.ts'
 import { POINTER, QUORUM_PART, VERSION } from './formats.ts'
 import type { TableLayout } from './layout.ts'
 import { QUORUM_TIMEOUT_MS } from './limits.ts'
-import { hasBacklog, type ReplicaFacts } from './replica.ts'
+import type { ReplicaFacts } from './replica.ts'
 
 const pickQuorumStatus = childPicker(['status'])
 

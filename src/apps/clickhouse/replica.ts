@@ -2,24 +2,13 @@
 
 import { hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
-import { ageAt, type Context, dateOf, parseValue } from '../application.ts'
+import { dateOf, parseValue } from '../application.ts'
 import type { Format } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
 import { bytesOf, type Value } from '../values.ts'
-import {
-  addressIn,
-  FLAG,
-  longOperationIn,
-  MUTATION_POINTER,
-  NO_MUTATION,
-  POINTER,
-  sequenceName,
-  sequenceNumbers,
-  VERSION,
-} from './formats.ts'
+import { addressIn, FLAG, MUTATION_POINTER, NO_MUTATION, POINTER, VERSION } from './formats.ts'
 import { isHeld, pickReplica } from './layout.ts'
-import { MAX_DELAY_MS, MAX_QUEUE_SIZE, MUTATION_STALL_MS } from './limits.ts'
 
 /** @description A field is null if its znode is missing, unreadable or unparsable. */
 export interface Replica {
@@ -162,47 +151,6 @@ function parseState(
   }
 }
 
-export function hasBacklog({ replica }: ReplicaFacts): boolean {
-  return (replica.lag ?? 0) > 0 || (replica.queueSize ?? 0) > 0
-}
-
-/** Adds the ages of the oldest unread log entry and the oldest queue entry, and the entries if any may be overdue. */
-export async function withAges(facts: ReplicaFacts, logs: Logs, context: Context): Promise<ReplicaFacts> {
-  const { replica, queue, mutationPointer } = facts
-  // The lag is known only if both the log and the pointer are.
-  const firstUnreadEntry = replica.lag ? logs.log!.find((number) => number >= replica.logPointer!) : undefined
-  const queueNumbers = sequenceNumbers(queue, 'queue-').slice(0, MAX_QUEUE_SIZE)
-  const queuePaths = queueNumbers.map((number) => queue!.below(sequenceName('queue-', number)))
-  const lagMs =
-    firstUnreadEntry === undefined
-      ? null
-      : await ageAt(logs.root.below(sequenceName('log/log-', firstUnreadEntry)), context)
-  const queueAgeMs = queuePaths.length === 0 ? null : await ageAt(queuePaths[0]!, context)
-  const hasWork = replica.active === true && queuePaths.length > 0
-  const mayBeOverdue =
-    hasWork && ((queueAgeMs ?? 0) > MAX_DELAY_MS || (await hasOldMutation(logs, mutationPointer, context)))
-  const entries = mayBeOverdue ? await readEntries(queuePaths, context) : []
-  return { ...facts, replica: { ...replica, lagMs, queueAgeMs }, entries }
-}
-
 function childCountIfReadable(directory: TreeNode | undefined): number | null {
   return directory === undefined || directory.unreadable ? null : directory.childCount
-}
-
-async function hasOldMutation({ root, mutations }: Logs, pointer: number | null, context: Context): Promise<boolean> {
-  const oldestMutation = pointer === null ? undefined : mutations.find((number) => number > pointer)
-  if (oldestMutation === undefined) return false
-  const ageMs = await ageAt(root.below(sequenceName('mutations/', oldestMutation)), context)
-  return ageMs !== null && ageMs > MUTATION_STALL_MS
-}
-
-/** Entries of a queue or of the log. Deleted entries are omitted. */
-export async function readEntries(paths: readonly string[], context: Context): Promise<readonly QueueEntry[]> {
-  const pendingAges = Promise.all(paths.map((path) => ageAt(path, context)))
-  const [rawValues, agesMs] = await Promise.all([context.values.all(paths), pendingAges])
-  return paths.flatMap((path, i) => {
-    const name = path.slice(path.lastIndexOf('/') + 1)
-    const bytes = bytesOf(rawValues[i])
-    return bytes === null ? [] : [{ name, ageMs: agesMs[i] ?? 0, operation: longOperationIn(bytes) }]
-  })
 }

@@ -1,28 +1,27 @@
 /* A table of the ReplicatedMergeTree family. Each shard is a separate table in the tree. */
+
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import type { Count } from '../../support/json-types.ts'
 import { ageAt, type Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { Report } from '../report.ts'
 import { bytesOf, type Value } from '../values.ts'
+import { hasBacklog, withAges } from './backlog.ts'
 import { checkTable } from './checks.ts'
 import { type CounterBehind, confirmCounters, suspectCounters } from './counters.ts'
 import { sequenceName, sequenceNumbers } from './formats.ts'
 import { TABLE_CHILDREN, type TableLayout, type TableNodes } from './layout.ts'
-import { MAX_CLEANUP_DELAY_MS, MAX_CONSUMED_ENTRIES, MUTATION_STALL_MS } from './limits.ts'
+import { MUTATION_STALL_MS } from './limits.ts'
+import { findLogHolder, hasOldEntries, isLongLog, readLogTail } from './log.ts'
 import { checkRejections } from './rejections.ts'
 import {
-  hasBacklog,
   type Logs,
   parseReplica,
   type QueueEntry,
   type Replica,
   type ReplicaFacts,
   type ReplicaLayout,
-  readEntries,
   replicaAt,
-  withAges,
 } from './replica.ts'
 
 export interface Mutation {
@@ -65,36 +64,6 @@ export interface TableFacts {
   readonly logTail: readonly QueueEntry[]
 }
 
-const MANY_TABLES = 500
-const LOG_TAIL_ENTRIES = 100
-
-/**
- * Reads the values of all tables in one batch, on the first call. Thousands of suspended reads would take more memory
- * than the tree, so an idle table is then checked without another wait.
- */
-export function tableReader(tables: readonly TableLayout[]): (index: number, context: Context) => Promise<Table> {
-  // The values of table i are those from starts[i] up to starts[i + 1].
-  const starts = [0]
-  let pendingValues: Promise<readonly Value[]> | undefined
-  const readAllValues = ({ values }: Context): Promise<readonly Value[]> => {
-    if (tables.length >= MANY_TABLES) limitHeapGrowth()
-    const paths: string[] = []
-    for (const { nodes } of tables) {
-      const { leaderPaths, layouts } = listContents(nodes)
-      paths.push(...leaderPaths, ...layouts.flatMap((layout) => layout.paths))
-      starts.push(paths.length)
-    }
-    return values.all(paths)
-  }
-
-  return (index, context) => {
-    pendingValues ??= readAllValues(context)
-    return pendingValues.then((rawValues) =>
-      readTable(tables[index]!, rawValues.slice(starts[index], starts[index + 1]), context),
-    )
-  }
-}
-
 interface TableContents {
   readonly mutations: readonly number[]
   readonly layouts: readonly ReplicaLayout[]
@@ -102,14 +71,21 @@ interface TableContents {
   readonly leaderPaths: readonly string[]
 }
 
-function listContents(nodes: TableNodes): TableContents {
+export function listContents(nodes: TableNodes): TableContents {
   const mutations = sequenceNumbers(nodes.mutations, '')
   const layouts = (nodes.replicas?.sortedChildren() ?? []).map((node) => replicaAt(node, mutations.length > 0))
   return { mutations, layouts, leaderPaths: leaderPathsIn(nodes.leader_election) }
 }
 
-/** `rawValues` contains the value of the leader znode, followed by the values of each replica. */
-async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value[], context: Context): Promise<Table> {
+/**
+ * `rawValues` contains the value of the leader znode, followed by the values of each replica. Every `await` is
+ * conditional, because thousands of suspended reads of idle tables would take more memory than the tree.
+ */
+export async function readTable(
+  { root, nodes }: TableLayout,
+  rawValues: readonly Value[],
+  context: Context,
+): Promise<Table> {
   const { mutations, layouts, leaderPaths } = listContents(nodes)
   const leaderBytes = leaderPaths.length === 0 ? null : bytesOf(rawValues[0])
   const log = isReadable(nodes.log) ? sequenceNumbers(nodes.log, 'log-') : null
@@ -142,12 +118,13 @@ async function readTable({ root, nodes }: TableLayout, rawValues: readonly Value
   const drop = dropState(nodes.dropped)
   const isCleanupOverdue = isLongLog(log) && (await hasOldEntries(logs, replicas, context))
   const logTail = (table.mutationAgeMs ?? 0) > MUTATION_STALL_MS ? await readLogTail(logs, context) : []
+
   const report = new Report(context.report)
   checkTable({ table, replicas: replicaFacts, drop, isCleanupOverdue, logTail }, report)
-  // A table that is being dropped is not checked. The result is also undefined if no check has to be awaited.
-  const pendingRejectionChecks =
-    drop === null ? checkRejections({ root, nodes }, replicaFacts, { ...context, report }) : undefined
-  if (pendingRejectionChecks !== undefined) await pendingRejectionChecks
+  if (drop === null) {
+    const pendingChecks = checkRejections({ root, nodes }, replicaFacts, { ...context, report })
+    if (pendingChecks !== undefined) await pendingChecks
+  }
   table.problems = report.problems
   return table
 }
@@ -188,15 +165,6 @@ function dropState(dropped: TreeNode | undefined): TableFacts['drop'] {
   return dropped.childCount > 0 ? 'running' : 'abandoned'
 }
 
-function isLongLog(log: Logs['log']): boolean {
-  return log !== null && log.length > MAX_CONSUMED_ENTRIES
-}
-
-function readLogTail({ root, log }: Logs, context: Context): Promise<readonly QueueEntry[]> {
-  const paths = (log ?? []).slice(-LOG_TAIL_ENTRIES).map((number) => root.below(sequenceName('log/log-', number)))
-  return readEntries(paths, context)
-}
-
 function isReadable(directory: TreeNode | undefined): boolean {
   return directory !== undefined && !directory.unreadable
 }
@@ -211,34 +179,15 @@ function findUnfinishedMutations(
   numbers: readonly number[],
   replicaFacts: readonly ReplicaFacts[],
 ): readonly Mutation[] {
-  return numbers.flatMap((number) => {
-    const replicas = replicaFacts
-      .filter(
-        ({ replica, mutationPointer }) =>
-          replica.missing.length === 0 && mutationPointer !== null && mutationPointer < number,
-      )
-      .map(({ replica }) => replica.name)
-    return replicas.length === 0 ? [] : [{ id: sequenceName('', number), replicas }]
-  })
+  const mutations: Mutation[] = []
+  for (const number of numbers) {
+    const replicas = replicaFacts.filter((facts) => hasYetToApply(facts, number)).map(({ replica }) => replica.name)
+    if (replicas.length > 0) mutations.push({ id: sequenceName('', number), replicas })
+  }
+  return mutations
 }
 
-/**
- * The replica that keeps old entries in the log. ReplicatedMergeTreeCleanupThread fails if a replica lacks `host` or
- * `log_pointer`. Otherwise it waits for the slowest one that is not both lost and inactive.
- */
-function findLogHolder(replicas: readonly Replica[]): Replica | undefined {
-  const blocker = replicas.find(({ missing }) => missing.includes('host') || missing.includes('log_pointer'))
-  const laggingReplicas = replicas.filter(({ lag, lost, active }) => (lag ?? 0) > 0 && (!lost || active))
-  return blocker ?? laggingReplicas.sort((a, b) => b.lag! - a.lag!)[0]
-}
-
-/** Whether the log has many old entries that no replica needs. */
-async function hasOldEntries({ root, log }: Logs, replicas: readonly Replica[], context: Context): Promise<boolean> {
-  const firstNeededEntry = findLogHolder(replicas)?.logPointer ?? Number.POSITIVE_INFINITY
-  const consumedEntries = log?.filter((entry) => entry < firstNeededEntry) ?? []
-  const excessCount = consumedEntries.length - MAX_CONSUMED_ENTRIES
-  if (excessCount <= 0) return false
-  const newestExcessEntry = consumedEntries[excessCount - 1]!
-  const ageMs = await ageAt(root.below(sequenceName('log/log-', newestExcessEntry)), context)
-  return ageMs !== null && ageMs > MAX_CLEANUP_DELAY_MS
+function hasYetToApply({ replica, mutationPointer }: ReplicaFacts, mutation: number): boolean {
+  const isHalfDropped = replica.missing.length > 0
+  return !isHalfDropped && mutationPointer !== null && mutationPointer < mutation
 }

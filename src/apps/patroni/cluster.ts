@@ -1,14 +1,10 @@
-/* Patroni clusters: one for each scope, or for each group of a Citus scope. */
+/* Reads one Patroni cluster: a scope, or one group of a Citus scope. */
 
 import type { Count, Int } from '../../support/json-types.ts'
-import { plural } from '../../support/plural.ts'
-import { filterAsync } from '../../support/pool.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import { type Age, ageOf, type Context, type Module, readParsed, wholeSubtree } from '../application.ts'
-import { covered, uncoveredIn } from '../coverage.ts'
-import { type Format, jsonObject } from '../format.ts'
-import { distinctNodes, type TreeNode } from '../node.ts'
-import { bytesOf, type ValueReader } from '../values.ts'
+import { type Age, ageOf, type Context, readParsed } from '../application.ts'
+import type { Format } from '../format.ts'
+import type { TreeNode } from '../node.ts'
 import { checkCluster } from './checks.ts'
 import type { ObservedMember } from './evidence.ts'
 import {
@@ -77,52 +73,7 @@ export interface PatroniCluster {
   readonly timelines: readonly TimelineEnd[]
 }
 
-const TYPICAL_SETTINGS = ['loop_wait', 'retry_timeout', 'maximum_lag_on_failover', 'postgresql']
-
-const uncoveredInScope = uncoveredIn(covered('initialize config leader members status optime sync failover history'))
-
-export const patroni: Module<PatroniCluster> = {
-  ownsRecipes: true,
-  async find(survey) {
-    const parents = [...survey.parentsOf('initialize'), ...survey.parentsOf('members')]
-    const roots = await filterAsync(distinctNodes(parents), (root) => isScope(root, survey.values))
-    return roots.map((root) => ({
-      ...wholeSubtree('patroni', 'Patroni', root),
-      running: root.child('members')?.hasEphemeralChild() ?? false,
-      uncovered: () => uncoveredInScope(root),
-      read: (context) => readCluster(root, context),
-    }))
-  },
-  summarize(cluster) {
-    const { members, paused } = cluster
-    const parts = [leaderText(cluster), members === null ? 'members unknown' : plural(members.length, 'member')]
-    if (paused) parts.push('paused')
-    return parts.join(', ')
-  },
-}
-
-function leaderText({ leader, leaderKnown, standbyCluster }: PatroniCluster): string {
-  if (!leaderKnown) return 'leader unknown'
-  if (leader === null) return 'no leader'
-  return standbyCluster ? `standby leader ${leader}` : `leader ${leader}`
-}
-
-/** `members` and `config` are common names, so a scope that lacks one of its three znodes is recognized by a value. */
-async function isScope(root: TreeNode, values: ValueReader): Promise<boolean> {
-  if (root.has('initialize', 'config', 'members')) return true
-  // A bootstrap that was interrupted leaves only these two, both empty.
-  if (root.childCount === 2 && root.has('members') && root.child('initialize')?.dataBytes === 0) return true
-  const [member] = root.child('members')?.children() ?? []
-  const readBytes = async (node: TreeNode | undefined): Promise<Uint8Array> => {
-    const value = node === undefined ? null : await values.one(node.path)
-    return bytesOf(value) ?? new Uint8Array()
-  }
-  const [record, config] = await Promise.all([readBytes(member), readBytes(root.child('config'))])
-  const settings = jsonObject(config) ?? {}
-  return Boolean(MEMBER.parse(record)?.host) || TYPICAL_SETTINGS.filter((key) => key in settings).length > 1
-}
-
-async function readCluster(root: TreeNode, context: Context): Promise<PatroniCluster> {
+export async function readCluster(root: TreeNode, context: Context): Promise<PatroniCluster> {
   const readIfPresent = async <T>(node: TreeNode | undefined, format: Format<T>): Promise<T | null | undefined> =>
     node === undefined ? undefined : readParsed(context, node.path, format)
   const lock = root.child('leader')

@@ -5,10 +5,13 @@
  *   loadbalance/leader, or loadbalance/extension/leader with the extensible load manager
  *   namespace/TENANT/NAMESPACE/RANGE; the extensible load manager keeps the owners in a topic instead
  */
+
 import type { Count } from '../../support/json-types.ts'
-import { type Age, ageOf, type Context, parseValue, readParsed } from '../application.ts'
-import { type Format, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../format.ts'
-import { compareText, type TreeNode } from '../node.ts'
+import { type Age, ageOf, type Context, readParsed } from '../application.ts'
+import { jsonFormat, stringOrNull } from '../format.ts'
+import type { TreeNode } from '../node.ts'
+import { type Bundle, findBundleNodes, listAndCheckBundles } from './bundles.ts'
+import { createBrokerLookup, parseUrlAuthority, type Registration, readRegistrations } from './registrations.ts'
 
 export interface Broker extends Age {
   /** @description The host and the web service port. */
@@ -18,14 +21,6 @@ export interface Broker extends Age {
   readonly session: bigint | null
   /** @description The number of bundles that it owns. Null if the owners are not in ZooKeeper or are unreadable. */
   readonly bundles: Count | null
-}
-
-export interface Bundle {
-  /** @description `TENANT/NAMESPACE/RANGE`. */
-  readonly name: string
-  /** @description The id of the broker, or its URL if it is not registered. */
-  readonly owner: string | null
-  readonly unloading: boolean
 }
 
 export interface Coordination {
@@ -38,23 +33,10 @@ export interface Coordination {
   readonly bundles: readonly Bundle[] | null
 }
 
-const REGISTRATION: Format<JsonObject> = { name: 'the JSON of a Pulsar broker', parse: jsonObject }
-
 /** Before Pulsar 3.2, the value has only the broker's URL. */
 export const LEADER = jsonFormat<string>('the JSON of the leader broker', (json) => {
   return stringOrNull(json.brokerId) ?? parseUrlAuthority(json.serviceUrl)
 })
-
-function parseUrlAuthority(url: unknown): string | null {
-  return /^[\w+]+:\/\/([^/]+)/.exec(stringOrNull(url) ?? '')?.[1] ?? null
-}
-
-/** The znode of a broker or of an owned bundle, with the broker addresses in its value. */
-interface Registration {
-  readonly node: TreeNode
-  readonly json: JsonObject | null
-  readonly addresses: readonly (string | null)[]
-}
 
 export async function readCoordination(root: TreeNode, context: Context): Promise<Coordination> {
   const { path } = root
@@ -80,15 +62,7 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
     checkLeadership(path, registrations, { isVacant, electedId, registeredLeader }, context)
   }
 
-  const ownedBundles = ownerships.map((bundle) =>
-    describeAndCheckBundle(root, bundle, findBrokerId(bundle.addresses, bundle.node), areBrokersKnown, context),
-  )
-  const areOwnersInTopic = isExtensible && ownedBundles.length === 0
-  if (areOwnersInTopic) {
-    const message = `the bundle owners of Pulsar at ${path} were not checked: the extensible load manager keeps them in a topic`
-    context.report.notChecked(path, message, 'Run "pulsar-admin brokers namespaces" for each broker.')
-  }
-  const bundles = areOwnersInTopic || hasUnreadable(root.child('namespace')) ? null : ownedBundles
+  const bundles = listAndCheckBundles(root, ownerships, { findBrokerId, areBrokersKnown, isExtensible }, context)
   const brokers = registrations.map((registration) => describeBroker(registration, bundles, context))
   return {
     loadManager: loadManagerOf(isExtensible, registrations),
@@ -137,72 +111,4 @@ function checkLeadership(
 function loadManagerOf(isExtensible: boolean, brokers: readonly Registration[]): Coordination['loadManager'] {
   if (isExtensible) return 'extensible'
   return brokers.length > 0 ? 'modular' : null
-}
-
-const URL_FIELDS = ['webServiceUrl', 'httpUrl', 'pulsarServiceUrl', 'nativeUrl'].flatMap((name) => [name, `${name}Tls`])
-
-async function readRegistrations(
-  nodes: readonly TreeNode[],
-  { values, report }: Context,
-): Promise<readonly Registration[]> {
-  const rawValues = await values.all(nodes.map(({ path }) => path))
-  return nodes.flatMap((node, i) => {
-    const json = parseValue(report, node.path, rawValues[i]!, REGISTRATION)
-    return json === undefined
-      ? []
-      : [{ node, json, addresses: URL_FIELDS.map((field) => parseUrlAuthority(json?.[field])) }]
-  })
-}
-
-/** Finds a broker by one of its addresses, or by its session if its registration cannot be parsed. */
-function createBrokerLookup(
-  brokers: readonly Registration[],
-): (addresses: Registration['addresses'], node: TreeNode) => string | undefined {
-  const brokerIdByKey = new Map<string | bigint | null, string>()
-  for (const { node, addresses } of brokers) {
-    for (const key of [...addresses, node.name, node.session]) brokerIdByKey.set(key, node.name)
-  }
-  // An absent address or session is null, and must not match any broker.
-  brokerIdByKey.delete(null)
-  return (addresses, { session }) =>
-    [...addresses, session].map((key) => brokerIdByKey.get(key)).find((id) => id !== undefined)
-}
-
-const RANGE = /^0x[0-9a-f]{8}_0x[0-9a-f]{8}$/
-
-function findBundleNodes(directory: TreeNode | undefined): readonly TreeNode[] {
-  const collect = (node: TreeNode): TreeNode[] =>
-    RANGE.test(node.name) ? [node] : [...node.children()].flatMap(collect)
-  return directory === undefined ? [] : collect(directory).sort((a, b) => compareText(a.path, b.path))
-}
-
-function hasUnreadable(directory: TreeNode | undefined): boolean {
-  return directory !== undefined && (directory.unreadable || directory.someChild(hasUnreadable))
-}
-
-/** Well above namespaceBundleUnloadingTimeoutMs (default: one minute), after which a broker stops closing topics. */
-const MAX_UNLOADING_MS = 5 * 60_000
-
-function describeAndCheckBundle(
-  root: TreeNode,
-  ownership: Registration,
-  brokerId: string | undefined,
-  areBrokersKnown: boolean,
-  context: Context,
-): Bundle {
-  const { node, json } = ownership
-  const { path } = node
-  const name = path.slice(root.below('namespace/').length)
-  const owner = brokerId ?? stringOrNull(json?.nativeUrl) ?? stringOrNull(json?.nativeUrlTls)
-  const unloading = json?.disabled === true
-  // If either time is unknown, this is at most 0, so the unloading is not reported.
-  const unchangedMs = (context.nowMs ?? 0) - Number(node.znode?.stat.mtime ?? context.nowMs)
-  if (areBrokersKnown && json !== null && brokerId === undefined) {
-    const message = `bundle ${name} is owned by ${owner ?? 'a process'}, which is not a registered broker`
-    context.report.add('pulsar.unregistered-broker', 'warning', message, { path })
-  } else if (unloading && unchangedMs > MAX_UNLOADING_MS) {
-    const message = `broker ${owner} has been unloading bundle ${name} for ${Math.floor(unchangedMs / 60_000)} minutes`
-    context.report.add('pulsar.bundle-unloading', 'warning', message, { path })
-  }
-  return { name, owner, unloading }
 }

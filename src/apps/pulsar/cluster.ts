@@ -1,13 +1,21 @@
-/* Finds Pulsar's metadata stores and configuration stores, and BookKeeper clusters with or without Pulsar. */
+/* Inspects Pulsar's metadata stores and configuration stores, and BookKeeper clusters with or without Pulsar. */
+
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context, Inspectable, Module } from '../application.ts'
 import { type Coverage, covered, partsOfRoot, uncoveredIn } from '../coverage.ts'
-import { distinctNodes, type TreeNode } from '../node.ts'
-import type { Survey } from '../survey.ts'
+import type { TreeNode } from '../node.ts'
 import { type BookKeeperCluster, readBookKeeper, type Storage, summarizeBookKeeper } from './bookkeeper.ts'
 import { type Coordination, readCoordination } from './brokers.ts'
-import { checkCursorLedgers, findStorage, type MissingLedgers, missingLedgers, storageAt } from './storage.ts'
+import { checkCursorLedgers, type MissingLedgers, missingLedgers } from './missing-ledgers.ts'
+import {
+  findBookKeeperRoots,
+  findPulsarRoots,
+  isConfigurationStore,
+  isMetadataStore,
+  METADATA_STORE_PARTS,
+} from './roots.ts'
+import { findStorage, storageAt } from './storage.ts'
 import { readTopics, type Topic, topicNodes } from './topics.ts'
 
 export interface PulsarCluster extends Coordination {
@@ -29,7 +37,6 @@ export interface PulsarCluster extends Coordination {
 
 export type PulsarEntry = PulsarCluster | BookKeeperCluster
 
-const METADATA_STORE_PARTS = ['managed-ledgers', 'loadbalance', 'namespace', 'bookies', 'counters', 'schemas']
 const BOOKKEEPER_PART = /^(LAYOUT|INSTANCEID|available|cookies|underreplication|idgen(-long)?|\d{2,3}|L\d{10})$/
 
 const PARTS = [...METADATA_STORE_PARTS, 'admin', 'pulsar']
@@ -49,46 +56,6 @@ export const pulsar: Module<PulsarEntry> = {
     ]
   },
   summarize: (entry) => (entry.kind === 'pulsar' ? summarizePulsar(entry) : summarizeBookKeeper(entry)),
-}
-
-/**
- * Pulsar's metadata driver writes no LAYOUT, and old releases of BookKeeper no INSTANCEID, so either marks a root. Both
- * can also be lost, so a root is recognized by the directories of its bookies too.
- */
-function findBookKeeperRoots(survey: Survey): readonly TreeNode[] {
-  const formattedRoots = [...survey.parentsOf('LAYOUT'), ...survey.parentsOf('INSTANCEID')].filter(
-    (root) => root.childrenNamed(['LAYOUT', 'INSTANCEID', 'available', 'cookies']).length > 1,
-  )
-  const rootsWithBookies = survey
-    .parentsOf('cookies')
-    .filter((root) => root.child('available')?.has('readonly') || (root.has('available') && root.has('idgen')))
-  return distinctNodes([...formattedRoots, ...rootsWithBookies])
-}
-
-/**
- * Most of Pulsar's directories are container znodes, which disappear when they are empty. A store therefore needs only
- * `managed-ledgers` or `bookies`, and one other known child.
- */
-function isMetadataStore(root: TreeNode): boolean {
-  const parts = root.childrenNamed(METADATA_STORE_PARTS).map(({ name }) => name)
-  if (parts.includes('managed-ledgers')) return parts.length > 1 || root.has('admin') || root.has('ledgers')
-  if (!parts.includes('bookies')) return false
-  return parts.length > 1 || root.has('ledgers') || isConfigurationStore(root)
-}
-
-function isConfigurationStore(root: TreeNode): boolean {
-  const admin = root.child('admin')
-  if (!admin?.has('clusters', 'policies')) return false
-  return admin.has('partitioned-topics') || root.has('managed-ledgers') || root.has('bookies')
-}
-
-function findPulsarRoots(survey: Survey): readonly TreeNode[] {
-  const candidates = [
-    ...survey.parentsOf('managed-ledgers'),
-    ...survey.parentsOf('bookies'),
-    ...survey.parentsOf('partitioned-topics').flatMap(({ parent }) => parent ?? []),
-  ]
-  return distinctNodes(candidates).filter((root) => isMetadataStore(root) || isConfigurationStore(root))
 }
 
 function createInspectablePulsar(root: TreeNode, storages: readonly Storage[]): Inspectable<PulsarEntry> {
@@ -153,14 +120,19 @@ async function readPulsar(root: TreeNode, storages: readonly Storage[], context:
 function describeConfiguration(root: TreeNode): Pick<PulsarCluster, 'store' | 'configuredClusters' | 'namespaces'> {
   const clusters = root.child('admin')?.child('clusters')
   const policies = root.child('admin')?.child('policies')
-  const tenants = policies === undefined || policies.unreadable ? null : [...policies.children()]
   return {
     store: classifyStore(root),
     configuredClusters: clusters === undefined || clusters.unreadable ? null : clusters.childNames(),
-    namespaces: tenants?.every(({ unreadable }) => !unreadable)
-      ? tenants.reduce((sum, { childCount }) => sum + childCount, 0)
-      : null,
+    namespaces: countNamespaces(policies),
   }
+}
+
+/** Namespaces are stored as `policies/TENANT/NAMESPACE`. Null if they cannot all be listed. */
+function countNamespaces(policies: TreeNode | undefined): number | null {
+  if (policies === undefined || policies.unreadable) return null
+  const tenants = [...policies.children()]
+  if (tenants.some(({ unreadable }) => unreadable)) return null
+  return tenants.reduce((sum, { childCount }) => sum + childCount, 0)
 }
 
 function classifyStore(root: TreeNode): PulsarCluster['store'] {

@@ -6,6 +6,7 @@
  *   auditorelection/V_<n>  the lowest vote is the auditor; Pulsar's metadata driver uses `leader` instead
  *   disable                auto-recovery is switched off
  */
+
 import { parseJson } from '../../formats/payload/json.ts'
 import { parseTextMessage, stringField } from '../../formats/payload/protobuf-text.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
@@ -14,6 +15,7 @@ import { plural } from '../../support/plural.ts'
 import { type Age, ageOf, type Context, parseValue, readParsed } from '../application.ts'
 import { type Format, stringOrNull } from '../format.ts'
 import type { TreeNode } from '../node.ts'
+import type { Report } from '../report.ts'
 import { compareIds, ledgerId } from './ledger-index.ts'
 import { type AffectedLedger, ledgerNames } from './ledgers.ts'
 
@@ -81,14 +83,19 @@ export async function readRecovery(
     auditorNode === undefined ? undefined : readParsed(context, auditorNode.path, AUDITOR),
     marks === null ? null : readMarks(marks, directory?.child('locks'), context),
   ])
-  const inferAutoRecoveryState = (): Recovery['autoRecovery'] => {
-    if (directory?.has('disable')) return 'disabled'
-    if (auditorNode !== undefined) return 'running'
-    if (directory?.unreadable || election?.unreadable) return 'unknown'
-    // The first auditor creates lostBookieRecoveryDelay, so that znode also shows that there has been an auditor.
-    return election !== undefined || directory?.has('lostBookieRecoveryDelay') ? 'stopped' : 'unused'
-  }
-  return { autoRecovery: inferAutoRecoveryState(), auditor: auditor ?? null, underReplicated }
+  return { autoRecovery: inferAutoRecoveryState(directory, auditorNode), auditor: auditor ?? null, underReplicated }
+}
+
+function inferAutoRecoveryState(
+  directory: TreeNode | undefined,
+  auditorNode: TreeNode | undefined,
+): Recovery['autoRecovery'] {
+  const election = directory?.child('auditorelection')
+  if (directory?.has('disable')) return 'disabled'
+  if (auditorNode !== undefined) return 'running'
+  if (directory?.unreadable || election?.unreadable) return 'unknown'
+  // The first auditor creates lostBookieRecoveryDelay, so that znode also shows that there has been an auditor.
+  return election !== undefined || directory?.has('lostBookieRecoveryDelay') ? 'stopped' : 'unused'
 }
 
 async function readMarks(
@@ -117,22 +124,29 @@ export function checkRecovery(
   const markedIds = new Set(underReplicated?.map(({ id }) => id))
   const affectedLedgers = [...(underReplicated ?? []), ...degraded.filter(({ id }) => !markedIds.has(id))]
   if (affectedLedgers.length > 0) {
-    const markedText =
-      underReplicated !== null && affectedLedgers.length > markedIds.size
-        ? ` (${markedIds.size} marked by the auditor)`
-        : ''
+    const hasUnmarked = underReplicated !== null && affectedLedgers.length > markedIds.size
+    const markedText = hasUnmarked ? ` (${markedIds.size} marked by the auditor)` : ''
     const message = `BookKeeper at ${path} has ${plural(affectedLedgers.length, 'under-replicated ledger')}${markedText}: ${ledgerNames(affectedLedgers)}`
     report.add('bookkeeper.under-replicated', 'warning', message, {
       path,
       evidence: { count: affectedLedgers.length, marked: markedIds.size },
     })
   }
+  checkAuditor(path, autoRecovery, affectedLedgers.length, report)
+}
+
+function checkAuditor(
+  path: string,
+  autoRecovery: Recovery['autoRecovery'],
+  affectedCount: number,
+  report: Report,
+): void {
   if (autoRecovery === 'disabled') {
     report.add('bookkeeper.auto-recovery-disabled', 'warning', `auto-recovery of BookKeeper at ${path} is disabled`, {
       path,
     })
   } else if (autoRecovery === 'stopped' || autoRecovery === 'unused') {
-    const severity = autoRecovery === 'stopped' || affectedLedgers.length > 0 ? 'warning' : 'info'
+    const severity = autoRecovery === 'stopped' || affectedCount > 0 ? 'warning' : 'info'
     const reason = autoRecovery === 'stopped' ? 'auto-recovery has stopped' : 'auto-recovery has never run'
     report.add('bookkeeper.no-auditor', severity, `BookKeeper at ${path} has no auditor: ${reason}`, { path })
   }

@@ -1,14 +1,14 @@
-/* Finds the BookKeeper cluster that stores a Pulsar cluster's topics, and checks that it has their ledgers. */
+/* Finds the storage of a Pulsar cluster: the BookKeeper cluster that has the ledgers of its topics. */
+
 import { decodeLedger } from '../../formats/payload/bookkeeper.ts'
-import { topicOfLedger, urlDecode } from '../../formats/payload/pulsar-topic.ts'
+import { topicOfLedger } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
-import { plural } from '../../support/plural.ts'
 import type { Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { bytesOf } from '../values.ts'
 import type { Storage } from './bookkeeper.ts'
 import { indexLedgers, type Layout, type LedgerIndex, ledgerPath, readLayout } from './ledger-index.ts'
-import { CURSOR, type CursorLedger, requiredLedgers, type StoredTopic, TOPIC, topicNodes } from './topics.ts'
+import { type StoredTopic, topicNodes } from './topics.ts'
 
 export function storageAt(root: TreeNode): Storage {
   let index: LedgerIndex | undefined
@@ -18,28 +18,33 @@ export function storageAt(root: TreeNode): Storage {
       index ??= indexLedgers(root)
       return index
     },
-    // True for a default `ledgers` directory that has no bookies or ledgers, although every topic with data was created
-    // after it was formatted. Those topics must be stored elsewhere.
-    isLeftover() {
-      const { parent } = root
-      const hasBookies = root
-        .childrenNamed(['cookies'])
-        .some(({ childCount, unreadable }) => childCount > 0 || unreadable)
-      if (parent === undefined || root.name !== 'ledgers') return false
-      if (hasBookies || storage.index().ids.length > 0) return false
-      const writtenTopics = topicNodes(parent).filter((node) => node !== null && node.dataBytes > 0)
-      const formatZxid = creationZxid(root.child('INSTANCEID') ?? root.child('LAYOUT'))
-      return writtenTopics.length > 0 && writtenTopics.every((node) => creationZxid(node!) > formatZxid)
-    },
+    isLeftover: () => isLeftover(storage),
   }
   return storage
+}
+
+/**
+ * True for a default `ledgers` directory that has no bookies or ledgers, although every topic with data was created
+ * after it was formatted. Those topics must be stored elsewhere.
+ */
+function isLeftover(storage: Storage): boolean {
+  const { root } = storage
+  const { parent } = root
+  const cookies = root.child('cookies')
+  const mayHaveBookies = cookies !== undefined && (cookies.childCount > 0 || cookies.unreadable)
+  if (parent === undefined || root.name !== 'ledgers') return false
+  if (mayHaveBookies || storage.index().ids.length > 0) return false
+
+  const writtenTopics = topicNodes(parent).filter((node) => node !== null && node.dataBytes > 0)
+  const formatZxid = creationZxid(root.child('INSTANCEID') ?? root.child('LAYOUT'))
+  return writtenTopics.length > 0 && writtenTopics.every((node) => creationZxid(node!) > formatZxid)
 }
 
 function creationZxid(node: TreeNode | undefined): bigint {
   return node?.znode?.stat.czxid ?? 0n
 }
 
-interface IdentifiedStorage extends Storage {
+export interface IdentifiedStorage extends Storage {
   readonly layout: Layout
 }
 
@@ -99,64 +104,4 @@ async function probeStorage(
     return ledger === null ? null : topicOfLedger(ledger)
   })
   return { ...storage, layout, matches: topicNames.some((name, i) => name === probes[i]!.name) }
-}
-
-export interface MissingLedgers {
-  readonly topic: string
-  readonly ledgers: readonly ExactInteger[]
-}
-
-/**
- * Reports and returns the ledgers that topics need and BookKeeper lacks. A live cluster constantly creates and deletes
- * ledgers, so each suspect ledger and then its topic are read again first.
- */
-export async function missingLedgers(
-  topics: readonly StoredTopic[],
-  storage: IdentifiedStorage,
-  context: Context,
-): Promise<readonly MissingLedgers[]> {
-  const { values, report } = context
-  const existingIds = new Set(storage.index().ids)
-  const reportIfStillMissing = async ({ topic, node, required }: StoredTopic): Promise<readonly MissingLedgers[]> => {
-    const absentIds = required.filter((id) => !existingIds.has(id))
-    const currentValues = await values.all(absentIds.map((id) => ledgerPath(storage.root, storage.layout, id)))
-    const topicInfo = TOPIC.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
-    // 'zstd' stands for compressed metadata that this release of Node cannot read.
-    const stillRequiredIds = new Set(topicInfo === null || topicInfo === 'zstd' ? [] : requiredLedgers(topicInfo))
-    const ledgers = absentIds.filter((id, i) => currentValues[i] === 'missing' && stillRequiredIds.has(id))
-    if (ledgers.length === 0) return []
-    const message = `topic ${topic.name} has ${plural(ledgers.length, 'ledger')} that BookKeeper at ${storage.root.path} lacks, starting with ledger ${ledgers[0]}`
-    report.add('pulsar.ledgers-missing', 'error', message, {
-      path: node.path,
-      evidence: { count: ledgers.length },
-    })
-    return [{ topic: topic.name, ledgers }]
-  }
-  const suspects = topics.filter(({ required }) => required.some((id) => !existingIds.has(id)))
-  return (await Promise.all(suspects.map(reportIfStillMissing))).flat()
-}
-
-/**
- * Reports cursors whose ledger is missing. A live broker updates a cursor before it deletes the old ledger, so the
- * ledger and then the cursor are read again first.
- */
-export async function checkCursorLedgers(
-  topics: readonly StoredTopic[],
-  storage: IdentifiedStorage,
-  { values, report }: Context,
-): Promise<void> {
-  const existingIds = new Set(storage.index().ids)
-  const reportIfStillMissing = async (topic: string, { node, id }: CursorLedger): Promise<void> => {
-    if ((await values.one(ledgerPath(storage.root, storage.layout, id))) !== 'missing') return
-    const cursorInfo = CURSOR.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
-    if (cursorInfo === null || cursorInfo === 'zstd' || cursorInfo.cursorLedger !== String(id)) return
-    const message = `cursor ${urlDecode(node.name)} of topic ${topic} keeps its position in ledger ${id}, which BookKeeper at ${storage.root.path} lacks: acknowledged messages can be delivered again`
-    report.add('pulsar.cursor-ledger-missing', 'warning', message, { path: node.path, evidence: { ledger: id } })
-  }
-
-  await Promise.all(
-    topics.flatMap(({ topic, cursorLedgers }) =>
-      cursorLedgers.filter(({ id }) => !existingIds.has(id)).map((cursor) => reportIfStillMissing(topic.name, cursor)),
-    ),
-  )
 }

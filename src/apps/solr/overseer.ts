@@ -1,11 +1,11 @@
 /* The overseer of a Solr cluster, its election and its queues. */
 
-import { hex64 } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
 import { type Age, ageOf, type Context } from '../application.ts'
 import { jsonObject } from '../format.ts'
 import type { TreeNode } from '../node.ts'
-import { bytesOf } from '../values.ts'
+import { bytesOf, type Value } from '../values.ts'
+import { blockedText, reportBlocker, unblockRemedy } from './blocker.ts'
 import { OVERSEER, type Request } from './formats.ts'
 import { blockerOf, type Candidate, candidatesOf, descendant, type LiveNodes, readDescendant } from './layout.ts'
 import { checkQueues, type OverseerQueue, queueOf, REQUEST_MS, readRequests } from './overseer-queues.ts'
@@ -48,16 +48,15 @@ export async function readOverseer(
     overseerName === undefined
       ? null
       : { node: overseerName, session: leaderZnode?.session ?? null, ...ageOf(leaderZnode ?? undefined, context) }
-  const clusterProps = jsonObject(bytesOf(clusterPropsValue) ?? new Uint8Array())
-  const isDisabled = String(clusterProps?.overseerEnabled) === 'false'
+  const isDisabled = isOverseerDisabled(clusterPropsValue)
   const isGone = isOverseerGone(overseerName, leaderZnode, live)
   const blocker = blockerOf(candidates, live, context)
   const { path } = root
-  if (isGone && !isDisabled) {
-    reportNoOverseer(path, { node: overseerName, candidates, blocker, live }, updates.queue, requests.queue, context)
-  } else if (!isGone) {
+  if (!isGone) {
     if (blocker !== undefined) reportBlocker("the overseer's election", blocker, path, context)
     checkQueues(path, updates.queue, requests.queue, queuedRequests, context)
+  } else if (!isDisabled) {
+    reportNoOverseer(path, { node: overseerName, candidates, blocker, live }, updates.queue, requests.queue, context)
   }
   return {
     overseer,
@@ -65,6 +64,11 @@ export async function readOverseer(
     queues: [updates.queue, requests.queue],
     requests: isGone ? [] : queuedRequests.filter(({ running, ageMs }) => running || ageMs <= REQUEST_MS),
   }
+}
+
+function isOverseerDisabled(clusterPropsValue: Value | undefined): boolean {
+  const clusterProps = jsonObject(bytesOf(clusterPropsValue) ?? new Uint8Array())
+  return String(clusterProps?.overseerEnabled) === 'false'
 }
 
 /** True if the leader znode is missing, is not ephemeral or names a stopped node. False if it cannot be read. */
@@ -121,25 +125,4 @@ function absenceText(
   return candidates.length === 0
     ? 'no node is in the election'
     : `${candidates[0]!.name} heads the election but has not taken over`
-}
-
-function ownerText({ node }: Candidate): string {
-  return node.session === null ? 'is persistent' : `belongs to session ${hex64(node.session)}, which owns no live node`
-}
-
-export function blockedText(head: Candidate): string {
-  return `the election is stuck, because its head ${head.node.name} ${ownerText(head)}`
-}
-
-export function unblockRemedy({ node }: Candidate): string {
-  if (node.session === null) {
-    return `Check with "zkops log history" which client created ${node.path}. It never expires.`
-  }
-  return `Find the client with session ${hex64(node.session)} in "zkops ensemble connections", and check why it is not a live node. The next candidate takes over when that session ends.`
-}
-
-export function reportBlocker(election: string, blocker: Candidate, path: string, { report }: Context): void {
-  const message = `${election} can get stuck: its candidate ${blocker.node.name} ${ownerText(blocker)}`
-  const evidence = { candidate: blocker.node.path }
-  report.add('solr.stale-candidate', 'warning', message, { path, evidence, remedy: unblockRemedy(blocker) })
 }

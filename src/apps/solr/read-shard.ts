@@ -3,7 +3,8 @@
 import { ageOf, type Context } from '../application.ts'
 import { LEADER, type LeaderRecord, type StoredShard, TERMS } from './formats.ts'
 import { blockerOf, candidatesOf, descendant, type LiveNodes, readDescendant } from './layout.ts'
-import { checkShard, type Health, type Scope, type SolrReplica, type SolrShard } from './shard.ts'
+import type { Health, Scope, SolrReplica, SolrShard } from './shard.ts'
+import { checkShard } from './shard-checks.ts'
 
 export async function readShard(storedShard: StoredShard, scope: Scope, context: Context): Promise<SolrShard> {
   const { directory, live } = scope

@@ -1,4 +1,4 @@
-import type { Nameservice } from '../../apps/hadoop.ts'
+import type { Nameservice } from '../../apps/hdfs.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'

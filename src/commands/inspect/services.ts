@@ -1,4 +1,4 @@
-import type { Service } from '../../apps/services.ts'
+import type { Service } from '../../apps/service.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'

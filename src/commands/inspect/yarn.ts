@@ -1,4 +1,4 @@
-import type { YarnCluster } from '../../apps/hadoop.ts'
+import type { YarnCluster } from '../../apps/yarn.ts'
 import { example } from '../../cli/base-command.ts'
 import { InspectCommand } from '../../cli/inspect-command.ts'
 import { inspectKind, type Listed, withList } from '../../operations/inspect/inspect.ts'

@@ -1,7 +1,8 @@
 /* All applications in a tree, with their sizes and problems. */
 import type { Application, Context, Module } from '../../apps/application.ts'
 import { reportUncovered } from '../../apps/coverage.ts'
-import { createOwnerLookup, type DetectedApplication, findAll, MODULES } from '../../apps/detect.ts'
+import { type DetectedApplication, findAll, MODULES } from '../../apps/detect.ts'
+import { createOwnerLookup } from '../../apps/nesting.ts'
 import { compareText } from '../../apps/node.ts'
 import { Report } from '../../apps/report.ts'
 import { groupBy } from '../../support/group.ts'

@@ -1,8 +1,12 @@
 /* The text views of Kafka, HBase, HDFS and YARN. */
 
-import type { ElectorState, Nameservice, YarnCluster } from '../../apps/hadoop.ts'
+import type { ElectorState } from '../../apps/hadoop.ts'
 import { type HbaseCluster, serverText } from '../../apps/hbase.ts'
-import { type KafkaCluster, type Migration, partitionName } from '../../apps/kafka/cluster.ts'
+import type { Nameservice } from '../../apps/hdfs.ts'
+import { partitionName } from '../../apps/kafka/checks.ts'
+import type { KafkaCluster } from '../../apps/kafka/cluster.ts'
+import type { Migration } from '../../apps/kafka/migration.ts'
+import type { YarnCluster } from '../../apps/yarn.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'
 import { countText } from '../common/amounts.ts'

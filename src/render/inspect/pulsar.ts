@@ -1,6 +1,6 @@
 /* The text view of a Pulsar cluster or configuration store. BookKeeper clusters are formatted in bookkeeper.ts. */
 
-import type { Bundle } from '../../apps/pulsar/brokers.ts'
+import type { Bundle } from '../../apps/pulsar/bundles.ts'
 import type { PulsarCluster, PulsarEntry } from '../../apps/pulsar/cluster.ts'
 import type { Topic } from '../../apps/pulsar/topics.ts'
 import { plural } from '../../support/plural.ts'

@@ -1,7 +1,7 @@
 /* The text view of a SolrCloud cluster: its nodes, the overseer with its queues, and the shards. */
 
 import { collectionsText, type SolrCluster } from '../../apps/solr/cluster.ts'
-import type { SolrCollection } from '../../apps/solr/collections.ts'
+import type { SolrCollection } from '../../apps/solr/collection.ts'
 import type { OverseerQueue } from '../../apps/solr/overseer-queues.ts'
 import type { SolrShard } from '../../apps/solr/shard.ts'
 import { countOf } from '../common/amounts.ts'
