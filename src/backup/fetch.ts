@@ -1,11 +1,9 @@
 /*
- * Fetches a part of a repository into a temporary data directory, which the offline commands can read. The directory
+ * Fetches a point in time into a temporary data directory, which the offline commands can read. The directory
  * contains only the committed history of one timeline, and only the objects that the request needs.
  */
 
-import type { TxnFilter } from '../formats/txnlog/filter.ts'
 import { counterOf } from '../formats/zxid.ts'
-import { hex64 } from '../support/bigint.ts'
 import { isCode, isKind, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
@@ -13,17 +11,10 @@ import type { TaskContext } from '../support/progress.ts'
 import type { Catalog } from './catalog.ts'
 import { retryWithoutDamaged } from './damage-retry.ts'
 import { type Base, type History, historyOf } from './history.ts'
-import {
-  damagedFindings,
-  discardedOf,
-  historyFindings,
-  unconfirmedFinding,
-  unrestorableFinding,
-} from './history-findings.ts'
+import { damagedFindings, unconfirmedFinding, unrestorableFinding } from './history-findings.ts'
 import { resolveRestoreTime } from './interpret-point.ts'
-import { branchAt } from './legacy/branches.ts'
 import { type EarlyReader, type Materialized, materialize, type Selection } from './materialize.ts'
-import { branchFindings, endFindings, omittedFindings, skippedTimelineFindings } from './point-findings.ts'
+import { branchFindings, endFindings, skippedTimelineFindings } from './point-findings.ts'
 import { rangesHint, requireRestorable } from './restorable.ts'
 import { selectPoint } from './select-point.ts'
 import { selectBranch, selectTimeline } from './select-timeline.ts'
@@ -129,7 +120,7 @@ async function fetchFromTimeline(
   })
 }
 
-function snapshotsToFetch(base: Base | undefined): Selection['snapshots'] {
+export function snapshotsToFetch(base: Base | undefined): Selection['snapshots'] {
   if (base === undefined || base.snapshot === null) return []
   return [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
 }
@@ -140,66 +131,6 @@ function requireBase(history: History, zxid: bigint, acceptLoss: boolean): Base 
   if (fuzzy !== undefined) return fuzzy
   requireRestorable(history, zxid)
   return history.baseOf(zxid)!
-}
-
-/** All bounds are inclusive and optional. */
-export interface RangeRequest extends TaskContext, Pick<TxnFilter, 'fromZxid' | 'toZxid' | 'sinceMs' | 'untilMs'> {
-  readonly timeline?: number | undefined
-  /** Also fetches the newest snapshot before the range, and the logs from there on. */
-  readonly snapshot?: boolean
-}
-
-export interface FetchedRange extends Materialized {
-  readonly timeline: number
-  /** Gaps in the range, and damaged objects that were replaced. */
-  readonly findings: readonly Finding[]
-}
-
-/**
- * Fetches the logs that overlap a range. Times select whole objects, so the caller still filters the records. The
- * directory has no log if nothing matches. Throws as `fetchPointInTime` does.
- */
-export async function fetchRange(catalog: Catalog, request: RangeRequest): Promise<FetchedRange> {
-  const { fromZxid = 0n, sinceMs = Number.NEGATIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY } = request
-  const end = endOfRange(request)
-  const timeline = selectTimeline(catalog, end, request.timeline)
-  const branch = branchAt(catalog.branches(timeline), end, { undecided: false })
-  const history = historyOf(branch.content)
-  const wantedPieces = history
-    .between(fromZxid - 1n, request.toZxid ?? history.headZxid!)
-    .filter(({ log }) => log.maxMs >= sinceMs && log.minMs <= untilMs)
-  // `afterZxid` is an exclusive bound. Without pieces, both bounds are 0, which is an empty range.
-  const afterZxid = (wantedPieces[0]?.fromZxid ?? 1n) - 1n
-  const lastZxid = wantedPieces.at(-1)?.toZxid ?? 0n
-  return retryWithoutDamaged(
-    catalog,
-    branch,
-    { undecided: false, without: [] },
-    async (readableHistory, damageFindings) => {
-      const lostPiece = wantedPieces.find((piece) => readableHistory.reachFrom(piece.fromZxid - 1n) < piece.toZxid)
-      if (lostPiece !== undefined) {
-        throw new ZkopsError('refused.not-restorable', `cannot read ${hex64(lostPiece.fromZxid)}`)
-      }
-      const base = request.snapshot && wantedPieces.length > 0 ? readableHistory.baseOf(afterZxid) : undefined
-      const snapshots = snapshotsToFetch(base)
-      const pieces = readableHistory.between(base?.afterZxid ?? afterZxid, lastZxid)
-      const files = await materialize(catalog.repository, { snapshots, pieces }, request)
-      const rangeFindings = historyFindings(history, discardedOf(catalog, timeline, history)).filter(
-        ({ zxid }) => zxid !== undefined && afterZxid <= zxid && zxid <= lastZxid,
-      )
-      const findings = [...damagedFindings(catalog, 'warning'), ...damageFindings, ...rangeFindings]
-      const isDefaultBranch = request.timeline === undefined && request.toZxid === undefined
-      if (isDefaultBranch) findings.push(...omittedFindings(catalog, timeline, branch, sinceMs))
-      return { ...files, timeline, findings }
-    },
-  )
-}
-
-/** The point in time that selects the timeline and the branch of a range. */
-function endOfRange({ fromZxid, toZxid, untilMs }: RangeRequest): PointInTime {
-  const zxid = toZxid ?? fromZxid
-  if (zxid !== undefined) return { zxid }
-  return untilMs === undefined ? {} : { timeMs: untilMs }
 }
 
 /** Treats a snapshot that ends at the zxid as a base, even if the logs that would make it consistent are missing. */

@@ -1,11 +1,10 @@
 /* Decides where each epoch continued from, which separates committed history from discarded proposals. */
+
 import { counterOf, epochOf, startOfEpoch } from '../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../support/bigint.ts'
 import type { EpochLink, LogEntry, Position, SnapshotEntry } from './format.ts'
 import { isAbandoned } from './legacy/abandoned-link.ts'
-
-/** The assumed number of voters, unless a configuration states it or more members have been seen. */
-const DEFAULT_VOTERS = 3
+import { loggedByMajority } from './majority.ts'
 
 /** No committed transaction is above `after` and below `start`, the zxid with counter 0 of an epoch. */
 export interface Link {
@@ -30,6 +29,25 @@ export interface TimelineContent {
  * then tentative claims.
  */
 export function resolveLinks(content: TimelineContent): readonly Link[] {
+  const evidence = collectEvidence(content)
+  const linksByStart = new Map<bigint, Link>()
+  // The order matters, because an epoch can take over the base of an earlier one.
+  for (const start of evidence.epochStarts) {
+    const link = resolveEpoch(start, evidence, linksByStart)
+    if (link !== undefined) linksByStart.set(start, link)
+  }
+  return [...linksByStart.values()]
+}
+
+interface LinkEvidence {
+  /** In ascending order. */
+  readonly epochStarts: readonly bigint[]
+  readonly firmClaims: readonly Link[]
+  readonly inferredLinks: readonly Link[]
+  readonly tentativeClaims: readonly Link[]
+}
+
+function collectEvidence(content: TimelineContent): LinkEvidence {
   const { snapshots, logs, links } = content
   const claims = links
     .filter((link) => !isAbandoned(link, logs))
@@ -45,24 +63,31 @@ export function resolveLinks(content: TimelineContent): readonly Link[] {
     .filter(keepsConfirmed)
   const tentativeClaims = claims.filter((link) => !link.firm && keepsConfirmed(link))
 
-  const linksByStart = new Map<bigint, Link>()
-  // A link can point to the start of an epoch without transactions, and then takes over that epoch's base. The epochs
-  // are therefore resolved in ascending order.
-  const resolveBase = ({ after }: Link): bigint => {
-    const precedingLink = linksByStart.get(after)
-    return precedingLink?.firm ? precedingLink.after : after
-  }
-  const epochStarts = new Set([...claims, ...inferredLinks].map((link) => link.start))
-  for (const start of [...epochStarts].sort(ascending)) {
-    const basesForThisEpoch = (candidates: readonly Link[]): bigint[] =>
-      candidates.filter((link) => link.start === start).map(resolveBase)
-    const firmBases = basesForThisEpoch(firmClaims)
-    const confirmedBases = firmBases.length > 0 ? firmBases : basesForThisEpoch(inferredLinks)
-    const assumedBases = basesForThisEpoch(tentativeClaims)
-    if (confirmedBases.length > 0) linksByStart.set(start, { after: confirmedBases.reduce(minOf), start, firm: true })
-    else if (assumedBases.length > 0) linksByStart.set(start, { after: assumedBases.reduce(maxOf), start, firm: false })
-  }
-  return [...linksByStart.values()]
+  const starts = new Set([...claims, ...inferredLinks].map((link) => link.start))
+  return { epochStarts: [...starts].sort(ascending), firmClaims, inferredLinks, tentativeClaims }
+}
+
+function resolveEpoch(
+  start: bigint,
+  evidence: LinkEvidence,
+  earlierLinks: ReadonlyMap<bigint, Link>,
+): Link | undefined {
+  const basesIn = (links: readonly Link[]): bigint[] =>
+    links.filter((link) => link.start === start).map((link) => resolveBase(link, earlierLinks))
+
+  const firmBases = basesIn(evidence.firmClaims)
+  if (firmBases.length > 0) return { after: firmBases.reduce(minOf), start, firm: true }
+  const inferredBases = basesIn(evidence.inferredLinks)
+  if (inferredBases.length > 0) return { after: inferredBases.reduce(minOf), start, firm: true }
+  const tentativeBases = basesIn(evidence.tentativeClaims)
+  if (tentativeBases.length > 0) return { after: tentativeBases.reduce(maxOf), start, firm: false }
+  return undefined
+}
+
+/** A link can point to the start of an epoch without transactions, and then takes over that epoch's base. */
+function resolveBase({ after }: Link, earlierLinks: ReadonlyMap<bigint, Link>): bigint {
+  const precedingLink = earlierLinks.get(after)
+  return precedingLink?.firm ? precedingLink.after : after
 }
 
 /** The zxids known to be committed, regardless of later links. Earlier zxids of the same epochs are committed too. */
@@ -74,29 +99,6 @@ export function confirmationsOf({ snapshots, logs, links, positions }: TimelineC
     ...loggedByMajority(positions),
   ]
   return [...new Set(zxids)]
-}
-
-/** Copies of a member's data have the same myid, and count as one member. */
-export const memberOf = ({ id, source }: Pick<Position, 'id' | 'source'>): number | string => id ?? source
-
-/** The zxids that at least half of the voters have logged in their epoch. Such a set intersects every quorum. */
-export function loggedByMajority(positions: readonly Position[]): bigint[] {
-  const isLoggedByHalf = (zxid: bigint): boolean => {
-    const epochPositions = positions.filter((position) => epochOf(position.zxid) === epochOf(zxid))
-    const membersWithZxid = countMembers(epochPositions.filter((position) => position.zxid >= zxid))
-    return membersWithZxid >= countVoters(epochPositions) / 2
-  }
-  return positions.map(({ zxid }) => zxid).filter(isLoggedByHalf)
-}
-
-function countMembers(positions: readonly Position[]): number {
-  return new Set(positions.map(memberOf)).size
-}
-
-function countVoters(positions: readonly Position[]): number {
-  const configuredCounts = positions.flatMap(({ voters }) => voters ?? [])
-  if (configuredCounts.length > 0) return Math.max(...configuredCounts)
-  return Math.max(DEFAULT_VOTERS, countMembers(positions))
 }
 
 /** Returns a key that is equal for equivalent links of one timeline. */

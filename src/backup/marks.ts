@@ -2,6 +2,7 @@
  * Looks up a transaction in the metadata of a timeline. A zxid alone does not identify a transaction, because an
  * ensemble that reverts to older data reuses its zxids. The record hash or the time in a stat disambiguates it.
  */
+
 import { maxOf } from '../support/bigint.ts'
 import { logOrder, orderByZxid } from './entry-order.ts'
 import { isLogEntry, type LogEntry, type Mark, type Position, type SnapshotEntry } from './format.ts'
@@ -51,11 +52,8 @@ export class StoredMarks {
   logsAt(zxid: bigint): LogEntry[] {
     const order = logOrder(this.#logs)
     const logAt = (index: number): LogEntry => this.#logs[order[index]!]!
-    let highestZxid = 0n
-    this.#reach ??= new BigUint64Array(order.length).map((_, index) => {
-      highestZxid = maxOf(highestZxid, logAt(index).last.zxid)
-      return highestZxid
-    })
+    this.#reach ??= highestZxidsSoFar(this.#logs, order)
+
     const containingLogs: LogEntry[] = []
     const startedLogCount = countWhile(order.length, (index) => logAt(index).first.zxid <= zxid)
     // Logs can overlap, so the search goes backwards until no earlier log reaches the zxid.
@@ -68,17 +66,11 @@ export class StoredMarks {
   /**
    * Compares a transaction with the stored mark of its zxid, or else with the time ranges of the logs that contain it.
    */
-  compare({ zxid, timeMs, tree, hash }: Mark): Verdict {
+  compare(mark: Mark): Verdict {
+    const { zxid, timeMs } = mark
     const storedMark = this.at(zxid)
-    if (storedMark !== undefined) {
-      const isEqualOrUnknown = (a: string | undefined, b: string | undefined): boolean =>
-        a === undefined || b === undefined || a === b
-      return storedMark.timeMs === timeMs &&
-        isEqualOrUnknown(storedMark.tree, tree) &&
-        isEqualOrUnknown(storedMark.hash, hash)
-        ? 'same'
-        : 'different'
-    }
+    if (storedMark !== undefined) return marksAgree(storedMark, mark) ? 'same' : 'different'
+
     const logs = this.logsAt(zxid)
     if (logs.length === 0) return 'unknown'
     return logs.every(({ minMs, maxMs }) => minMs <= timeMs && timeMs <= maxMs) ? 'fits' : 'different'
@@ -106,6 +98,25 @@ export class StoredMarks {
     }
     return ids.subarray(0, count)
   }
+}
+
+function marksAgree(a: Mark, b: Mark): boolean {
+  return a.timeMs === b.timeMs && isEqualOrUnknown(a.tree, b.tree) && isEqualOrUnknown(a.hash, b.hash)
+}
+
+function isEqualOrUnknown(a: string | undefined, b: string | undefined): boolean {
+  return a === undefined || b === undefined || a === b
+}
+
+/** The running maximum of the last zxids of the logs, taken in the given order. */
+function highestZxidsSoFar(logs: readonly LogEntry[], order: Uint32Array): BigUint64Array {
+  const zxids = new BigUint64Array(order.length)
+  let highestZxid = 0n
+  for (let i = 0; i < order.length; i++) {
+    highestZxid = maxOf(highestZxid, logs[order[i]!]!.last.zxid)
+    zxids[i] = highestZxid
+  }
+  return zxids
 }
 
 /** The length of the leading part of a sorted list for which `test` holds. */

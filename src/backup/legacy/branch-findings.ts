@@ -43,18 +43,25 @@ function rangesAfterFork(history: History, forkZxid: bigint): Span[] {
 /** Reports the rollbacks within a timeline. */
 export function rollbackFindings(catalog: Catalog, timeline: number): Finding[] {
   const branches = catalog.branches(timeline)
-  return abandonedBranches(catalog, timeline).flatMap(({ ranges, untilMs }, i) => {
-    const restorability =
-      ranges.length === 0 ? 'has no restorable point' : `stays restorable: ${ranges.map(spanText).join(', ')}`
-    const { forkZxid } = branches[i]!
+  const findings: Finding[] = []
+  for (const [index, { ranges, untilMs }] of abandonedBranches(catalog, timeline).entries()) {
+    const { forkZxid } = branches[index]!
     const isForkUnknown = forkZxid === 0n
-    if (isForkUnknown && branches.slice(i + 1).some(({ isMixed }) => isMixed)) {
+    const laterBranches = branches.slice(index + 1)
+    const restorability = restorabilityText(ranges)
+    if (isForkUnknown && laterBranches.some(({ isMixed }) => isMixed)) {
       const message = `timeline ${timeline} has two branches: ${MIXED_TEXT}. The transactions from ${isoTime(untilMs)} on are restorable only from a later snapshot. The abandoned branch ${restorability}`
-      return [backupFinding('backup.mixed-branches', 'warning', message)]
+      findings.push(backupFinding('backup.mixed-branches', 'warning', message))
+    } else if (ranges.length > 0) {
+      const message = `the ensemble lost the committed transactions after ${hex64(forkZxid)} on timeline ${timeline}. The abandoned branch ${restorability}`
+      findings.push(backupFinding('backup.rolled-back', 'warning', message))
     }
-    const message = `the ensemble lost the committed transactions after ${hex64(forkZxid)} on timeline ${timeline}. The abandoned branch ${restorability}`
-    return ranges.length === 0 ? [] : [backupFinding('backup.rolled-back', 'warning', message)]
-  })
+  }
+  return findings
+}
+
+function restorabilityText(ranges: readonly Span[]): string {
+  return ranges.length === 0 ? 'has no restorable point' : `stays restorable: ${ranges.map(spanText).join(', ')}`
 }
 
 /** Reports a restore point that is on an abandoned branch. */

@@ -6,15 +6,8 @@
  */
 
 import type { Position } from '../../../backup/format.ts'
-import {
-  confirmationsOf,
-  discardsZxid,
-  type Link,
-  linkKey,
-  linkOf,
-  loggedByMajority,
-  memberOf,
-} from '../../../backup/links.ts'
+import { confirmationsOf, discardsZxid, type Link, linkKey, linkOf } from '../../../backup/links.ts'
+import { loggedByMajority, memberOf } from '../../../backup/majority.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import { isIn } from './chains.ts'
