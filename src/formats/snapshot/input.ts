@@ -1,14 +1,11 @@
 /* Buffered reading of a snapshot: a cursor in the kernel's memory, with lookahead and a running checksum. */
-import { FormatError } from '../errors.ts'
-import { juteReader } from '../jute/reader.ts'
+
 import { INT_BYTES } from '../jute/sizes.ts'
 import { type ReadBytes, Window } from '../kernel/kernel.ts'
-import { copyAcls, readAcls } from '../txnlog/txn/acl.ts'
-import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
-import { FIRST_FREE, NODE_STOP, ROW, ROW_WORDS, type SnapshotKernel } from './kernel/kernel.ts'
-import { AFTER_DATA_BYTES, END_PATH_BYTES } from './node.ts'
-import type { NodeBatch, ReadProblem, SnapshotEnd } from './scan.ts'
+import { FIRST_FREE, ROW, ROW_WORDS, type SnapshotKernel } from './kernel/kernel.ts'
+import { END_PATH_BYTES } from './node.ts'
+import type { NodeBatch, SnapshotEnd } from './scan.ts'
 import { readTrailer } from './trailer.ts'
 
 /** How much of the data after the znodes is kept. */
@@ -17,8 +14,6 @@ const AFTER_BYTES = 64 << 10
 const MAX_BUFFERED_LOOKAHEAD = 2 << 20
 /** The value of `before` if no previous znode is buffered. No znode can start at index 0 of the kernel's memory. */
 export const NO_PREVIOUS_NODE = 0
-/** The length fields of a znode's path and data. */
-const LENGTH_FIELDS_BYTES = 2 * INT_BYTES
 
 /** Reads `count` bytes at `offset`, or fewer at the end of the input. */
 export type ReadAt = (offset: number, count: number) => Promise<Uint8Array>
@@ -142,33 +137,6 @@ export class SnapshotInput {
     return { bytes: Buffer.concat(pieces), short: left > 0 }
   }
 
-  /**
-   * Reads one entry of the ACL table. Returns the problem if that fails. The size of an entry is not stored, so parsing
-   * is retried with more input until the entry is complete or exceeds `maxLength`.
-   */
-  async aclEntry(maxLength: number): Promise<{ ref: bigint; list: AclList } | Pick<ReadProblem, 'kind' | 'value'>> {
-    for (;;) {
-      try {
-        return this.bufferedAclEntry()
-      } catch (error) {
-        if (!(error instanceof FormatError)) throw error
-        if (error.problem !== 'short') return { kind: 'length', value: this.intAt(error.offset) }
-        const bufferedBytes = this.fill - this.at
-        if (bufferedBytes > maxLength) return { kind: 'length', value: bufferedBytes }
-      }
-      if (!(await this.more())) return { kind: 'truncated' }
-    }
-  }
-
-  /** Throws FormatError, and consumes nothing, if the entry is invalid or not fully buffered. */
-  private bufferedAclEntry(): { ref: bigint; list: AclList } {
-    const reader = juteReader(this.kernel.bytes(), this.at, this.fill)
-    const ref = reader.long()
-    const list = readAcls(reader)
-    this.at = reader.at
-    return { ref, list: list === null ? null : copyAcls(list) }
-  }
-
   /** Consumes the first `count` znodes of the kernel's table, which end at `to`. */
   walked(to: number, count: number): void {
     this.at = to
@@ -184,27 +152,8 @@ export class SnapshotInput {
     return { kind: 'nodes', bytes, view: viewOf(bytes), table: kernel.table(), count, base, acls, lines, usage }
   }
 
-  /**
-   * Classifies a znode with a null path. A server fails on a null path only after it has read the rest of the znode. A
-   * truncation or an invalid data length is therefore reported first.
-   */
-  async nullPath(limit: number): Promise<ReadProblem> {
-    const problem = { section: 'nodes', offset: this.offset } as const
-    if (!(await this.need(LENGTH_FIELDS_BYTES))) return { kind: 'truncated', ...problem }
-    const length = this.intAt(this.at + INT_BYTES)
-    // The length -1 is valid, and stands for null data.
-    if (length < -1 || length > limit) return { kind: 'length', value: length, ...problem }
-    const isComplete = await this.need(LENGTH_FIELDS_BYTES + Math.max(0, length) + AFTER_DATA_BYTES)
-    return { kind: isComplete ? 'null-path' : 'truncated', ...problem }
-  }
-
-  /** The invalid length of the path or the data at which framing stopped. */
-  badLength(stop: number): number {
-    const pathLength = this.intAt(this.at)
-    return stop === NODE_STOP.badPathLength ? pathLength : this.intAt(this.at + INT_BYTES + pathLength)
-  }
-
-  private intAt(at: number): number {
+  /** The 32-bit integer at a position in the kernel's memory. Nothing is consumed. */
+  intAt(at: number): number {
     return viewOf(this.kernel.bytes()).getInt32(at)
   }
 

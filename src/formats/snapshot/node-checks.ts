@@ -3,29 +3,14 @@
  * words of the kernel's table. Problems are counted, and the first of each kind is kept.
  */
 
-import { ASK_DOCTOR } from '../../support/advice.ts'
-import { hex64 } from '../../support/bigint.ts'
-import { type Finding, makeFinding } from '../../support/finding.ts'
+import type { Finding } from '../../support/finding.ts'
 import { textOf } from '../txnlog/filter.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from './kernel/kernel.ts'
 import { nodeAt, nodeIndex, nodeKind, pathAt, STAT } from './node.ts'
+import { type NodeLocation, nodeFindings, type Occurrences } from './node-findings.ts'
 import type { NodeBatch } from './scan.ts'
 import { type SessionTable, sessionTable } from './sessions.ts'
 import { Siblings } from './siblings.ts'
-
-/** Identifies a znode in a finding. */
-interface NodeLocation {
-  readonly offset: number
-  readonly path: string
-  readonly zxid: bigint
-}
-
-interface Occurrences {
-  count: number
-  first: NodeLocation | undefined
-  /** The first few distinct ACL references or sessions involved. */
-  readonly named: Set<bigint>
-}
 
 /** A znode that does not follow its parent. A server accepts it if the parent appears anywhere earlier. */
 export interface MisplacedNode extends NodeLocation {
@@ -131,66 +116,10 @@ export class NodeChecks {
 
   /** `orphans` are the misplaced znodes without an earlier parent. `fuzzy`: the tree changed during the snapshot. */
   findings(file: string, orphans: readonly MisplacedNode[], fuzzy: boolean): Finding[] {
-    const toFindings = (
-      occurrences: Occurrences,
-      code: string,
-      severity: Finding['severity'],
-      message: string,
-      remedy: string,
-    ): Finding[] => {
-      if (occurrences.first === undefined) return []
-      return [{ code, severity, message, file, ...occurrences.first, evidence: evidence(occurrences), remedy }]
-    }
-
-    const znodesPhrase = (count: number, singular: string, plural: string) =>
-      count === 1 ? `a znode ${singular}` : `${count} znodes ${plural}`
-    return [
-      ...toFindings(
-        orphanOccurrences(orphans),
-        'snapshot.orphan',
-        'error',
-        `${znodesPhrase(orphans.length, 'has', 'have')} no parent earlier in the file: servers do not load the snapshot`,
-        ASK_DOCTOR,
-      ),
-      ...toFindings(
-        this.noSlash,
-        'snapshot.root-replaced',
-        'error',
-        `${znodesPhrase(this.noSlash.count, 'has', 'have')} a path without a slash: a server treats such a znode as the root`,
-        ASK_DOCTOR,
-      ),
-      ...toFindings(
-        this.duplicates,
-        'snapshot.duplicate',
-        'error',
-        `${znodesPhrase(this.duplicates.count, 'appears', 'appear')} twice: a server silently keeps the last copy`,
-        'Use another snapshot, and find out what created this one: servers do not write duplicates.',
-      ),
-      ...toFindings(
-        this.noAcl,
-        'snapshot.acl-undefined',
-        fuzzy ? 'warning' : 'error',
-        `${znodesPhrase(this.noAcl.count, 'refers to an ACL', 'refer to ACLs')} that the snapshot does not define: 3.8.4+ and 3.9.2+ refuse to start if a transaction touches such a znode`,
-        fuzzy
-          ? 'Run zkops snapshot build to create a complete snapshot from this one and the logs that follow it.'
-          : ASK_DOCTOR,
-      ),
-      ...toFindings(
-        this.noSession,
-        'snapshot.ephemeral-without-session',
-        'warning',
-        `${znodesPhrase(this.noSession.count, 'is owned', 'are owned')} by sessions that the snapshot does not list: a standalone server or a leader deletes them when it starts`,
-        'None needed if the sessions have ended or appear in the logs that follow.',
-      ),
-      ...toFindings(
-        this.tooLong,
-        'snapshot.over-limit',
-        'warning',
-        `${znodesPhrase(this.tooLong.count, 'is', 'are')} too large for servers with this jute.maxbuffer`,
-        'Start servers with the larger jute.maxbuffer that the snapshot was written with.',
-      ),
-      ...(this.rootQuota ? [rootQuotaFinding(file, this.quotaOfRoot!)] : []),
-    ]
+    const { noSlash, duplicates, noAcl, noSession, tooLong } = this
+    const rootQuota = this.rootQuota ? this.quotaOfRoot : undefined
+    const problems = { orphans: orphanOccurrences(orphans), noSlash, duplicates, noAcl, noSession, tooLong, rootQuota }
+    return nodeFindings(problems, file, fuzzy)
   }
 }
 
@@ -199,12 +128,6 @@ function nextFlagged(table: Uint32Array, row: number, count: number, flags: numb
   const words = ROW_WORDS
   for (let at = row * words + ROW.flags; row < count && (table[at]! & flags) === 0; at += words) row++
   return row
-}
-
-function rootQuotaFinding(file: string, where: NodeLocation): Finding {
-  const message = 'a quota is set on the root znode: servers before 3.9.7 refuse to start'
-  const remedy = `A snapshot from before the quota was set does not have this fault. ${ASK_DOCTOR}`
-  return makeFinding('snapshot.root-quota', 'warning', message, { file, ...where, remedy })
 }
 
 function emptyOccurrences(): Occurrences {
@@ -222,11 +145,6 @@ function recordOccurrence(occurrences: Occurrences, batch: NodeBatch, row: numbe
   occurrences.count++
   occurrences.first ??= locationOf(batch, row)
   if (name !== undefined && occurrences.named.size < MAX_NAMED) occurrences.named.add(name)
-}
-
-function evidence({ count, named }: Occurrences): Record<string, unknown> {
-  if (named.size === 0) return { nodes: count }
-  return { nodes: count, named: [...named].map(hex64) }
 }
 
 function locationOf(batch: NodeBatch, row: number): NodeLocation {

@@ -26,6 +26,7 @@ import { END_PATH_BYTES, type NodeRows } from './node.ts'
 import { isPlausibleNode, MAX_EPOCH, MAX_STRING_BYTES, MAX_TABLE_ENTRIES, UNCHECKED_BYTES } from './plausible.ts'
 import { SESSION_BYTES, type SessionTable, sessionTable } from './sessions.ts'
 import type { Trailer } from './trailer.ts'
+import { invalidLength, nullPathProblem, readAclEntry } from './unframed.ts'
 
 /** Znodes in the kernel's memory, valid until the next part is requested. */
 export interface NodeBatch extends NodeRows {
@@ -206,7 +207,7 @@ class SectionReader {
     for (let left = count; left > 0; left--) {
       const { offset } = this.input
       if (this.aclEntries.length === MAX_TABLE_ENTRIES) return { kind: 'length', value: left, section: 'acls', offset }
-      const entry = await this.input.aclEntry(this.maxStringBytes)
+      const entry = await readAclEntry(this.input, this.maxStringBytes)
       const isProblem = 'kind' in entry
       if (isProblem) return { ...entry, section: 'acls', offset }
       this.addAcl(entry.ref, entry.list, offset)
@@ -241,9 +242,9 @@ class SectionReader {
       case NODE_STOP.needMore:
         return this.truncated('nodes')
       case NODE_STOP.nullPath:
-        return input.nullPath(this.options.limit)
+        return nullPathProblem(input, this.options.limit)
       default:
-        return { kind: 'length', section: 'nodes', offset: input.offset, value: input.badLength(stop) }
+        return { kind: 'length', section: 'nodes', offset: input.offset, value: invalidLength(input, stop) }
     }
   }
 

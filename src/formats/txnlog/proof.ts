@@ -2,9 +2,11 @@
  * Recovers records that a server rejects. The checksum covers only the payload, so it still verifies a record with a
  * wrong length field, end marker or upper checksum half (which is always zero).
  */
+
 import { bodyStop } from '../kernel/body.ts'
 import type { Window } from '../kernel/kernel.ts'
 import { END_MARK, FIELD, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from './ops.ts'
+import { END_MARK_BYTES, findTrueLength } from './true-length.ts'
 
 /** The damaged part of the framing around a verified payload. */
 export type FramingFault = 'checksum-field' | 'length' | 'end-mark'
@@ -15,12 +17,6 @@ export interface Proof {
   readonly wrong: FramingFault
   readonly zxid: bigint
 }
-
-/** The maximum read-ahead in bytes when searching for the true length. */
-const READ_AHEAD = 32 << 20
-/** The maximum number of candidate ends per record. This bounds the time spent on a heavily damaged log. */
-const MAX_CANDIDATE_ENDS = 64
-const END_MARK_BYTES = 1
 
 /**
  * Checks for a record with exactly one framing fault at the window's head. Its zxid must be above `previousZxid`.
@@ -92,61 +88,4 @@ function isValidPayload(
     kernel.adler32(payloadAt, length, 1) === storedChecksum &&
     bodyStop(new DataView(kernel.bytes().buffer), payloadAt, length, limit) === undefined
   )
-}
-
-/**
- * Finds the length at which the stored checksum matches and a record can end: at an end marker followed by a plausible
- * record head, only zeros, or the end of the input. The checksum is extended from one candidate to the next.
- */
-async function findTrueLength(
-  window: Window,
-  limit: number,
-  storedChecksum: number,
-  readMore: () => Promise<boolean>,
-): Promise<number | undefined> {
-  const { kernel } = window
-  const maxLength = Math.min(limit, READ_AHEAD)
-  const lastSearchStart = maxLength + END_MARK_BYTES
-  // An Adler-32 starts at 1.
-  let checksum = 1
-  let checksummedBytes = 0
-
-  /** Whether an end marker follows a payload of this length, and the checksum matches. Lengths must ascend. */
-  const extendChecksumAndMatch = (length: number): boolean => {
-    const payloadAt = window.head + RECORD_HEAD_BYTES
-    if (length < TXN_HEADER_BYTES || length > maxLength || kernel.bytes()[payloadAt + length] !== END_MARK) return false
-    checksum = kernel.adler32(payloadAt + checksummedBytes, length - checksummedBytes, checksum)
-    checksummedBytes = length
-    return checksum === storedChecksum
-  }
-
-  /** The length if this is the last record, whose end marker is then the last nonzero byte. */
-  const lengthAsLastRecord = (): number | undefined => {
-    const payloadAt = window.head + RECORD_HEAD_BYTES
-    const end = Math.min(window.fill, payloadAt + lastSearchStart + RECORD_HEAD_BYTES)
-    const endOfNonZero = kernel.endOfNonZero(payloadAt, end)
-    const isAtEnd = end - endOfNonZero >= RECORD_HEAD_BYTES || (window.ended && end === window.fill)
-    const length = endOfNonZero - END_MARK_BYTES - payloadAt
-    return isAtEnd && extendChecksumAndMatch(length) ? length : undefined
-  }
-
-  // The search for the next record's head counts from the payload, because reading moves the window.
-  let searchStart = TXN_HEADER_BYTES + END_MARK_BYTES
-  for (let tries = 0; tries < MAX_CANDIDATE_ENDS && searchStart <= lastSearchStart; ) {
-    const payloadAt = window.head + RECORD_HEAD_BYTES
-    const nextRecordAt = kernel.search(payloadAt + searchStart, window.fill, limit)
-    if (nextRecordAt + RECORD_HEAD_BYTES > window.fill) {
-      // No complete head is buffered. The last bytes may be the start of one, so they are searched again.
-      searchStart = Math.max(searchStart, window.fill - payloadAt - RECORD_HEAD_BYTES + 1)
-      // Stop at the payload limit, because the window may have no space for more.
-      if (searchStart <= lastSearchStart && (await readMore())) continue
-      return lengthAsLastRecord()
-    }
-    const length = nextRecordAt - payloadAt - END_MARK_BYTES
-    if (extendChecksumAndMatch(length)) return length
-    searchStart = nextRecordAt - payloadAt + 1
-    tries++
-  }
-  // The loop has either passed the longest possible payload, or given up after too many candidates.
-  return searchStart > lastSearchStart ? lengthAsLastRecord() : undefined
 }

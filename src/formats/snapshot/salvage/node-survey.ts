@@ -43,6 +43,8 @@ export interface LostRange {
   readonly claimedPath: string | null
 }
 
+type DamageStart = Pick<LostRange, 'from' | 'claimedPath'>
+
 export interface NodeSurveyOptions extends NodeSearchOptions {
   /** The zxid of the snapshot, when it is known. */
   readonly lastZxid: bigint | null
@@ -235,29 +237,37 @@ export class NodeSurvey {
     return { at: table[row * ROW_WORDS + ROW.at]!, end: table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES }
   }
 
-  /** Skips to the next intact znode or the end of the znodes. */
+  /** Skips to the next intact znode or the end of the znodes, and records the lost range. */
   private async skipDamage(declaredBytes: number | undefined): Promise<NextStep> {
-    const { input } = this
-    // If the next znode starts inside the last accepted one, reading moves back to it. The accepted znode is withdrawn,
-    // unless it appears to be intact.
+    const { input, search } = this
     const overlap = await this.findOverlap()
-    const keepsLast = overlap === undefined || this.isLastIntact()
-    const discardedNode = keepsLast ? undefined : this.discardLast()
-    if (overlap !== undefined) input.at -= overlap.bytes
-    const from = discardedNode?.from ?? input.offset
+    const { from, claimedPath } = overlap === undefined ? await this.damageAtCursor() : this.rewind(overlap.bytes)
     const previousPath = this.lastPath()
-    let claimedPath = discardedNode?.path ?? null
-    if (overlap === undefined) claimedPath = await this.search.claimedPath()
 
     input.before = NO_PREVIOUS_NODE
-    const match = overlap?.match ?? (await this.search.findNext(declaredBytes))
-    const nextPath = match === 'node' ? await this.search.claimedPath() : null
+    const match = overlap?.match ?? (await search.findNext(declaredBytes))
+    const nextPath = match === 'node' ? await search.claimedPath() : null
     this.lost.push({ from, to: input.offset, after: previousPath, before: nextPath, claimedPath })
-    while (this.breaksSeen < this.options.breaks.length && this.options.breaks[this.breaksSeen]! <= input.offset) {
-      this.breaksSeen++
-    }
+    this.ignoreBreaksUpTo(input.offset)
     this.previousKind = 'none'
     return match === undefined ? 'end-of-input' : 'frame'
+  }
+
+  private async damageAtCursor(): Promise<DamageStart> {
+    return { from: this.input.offset, claimedPath: await this.search.claimedPath() }
+  }
+
+  /** Moves back to a znode that starts inside the last accepted one, which is withdrawn unless it appears intact. */
+  private rewind(bytes: number): DamageStart {
+    const withdrawnNode = this.isLastIntact() ? undefined : this.discardLast()
+    this.input.at -= bytes
+    return withdrawnNode ?? { from: this.input.offset, claimedPath: null }
+  }
+
+  /** A break inside a lost range needs no range of its own. */
+  private ignoreBreaksUpTo(offset: number): void {
+    const { breaks } = this.options
+    while (this.breaksSeen < breaks.length && breaks[this.breaksSeen]! <= offset) this.breaksSeen++
   }
 
   /** Detects bytes removed from the end of a znode, whose stat then overlaps the start of the next one. */
@@ -282,7 +292,7 @@ export class NodeSurvey {
   }
 
   /** Withdraws the last accepted znode, which turned out to be damaged. */
-  private discardLast(): { readonly from: number; readonly path: string } {
+  private discardLast(): DamageStart {
     const { input, runs } = this
     const bytes = input.at - input.before
     const run = runs.at(-1)!
@@ -294,7 +304,7 @@ export class NodeSurvey {
     if (path.length === 0) this.hasRoot = false
     if (this.orphanPath === null) this.attachedPath = parent
     else this.orphanPath = parent
-    return { from: input.offset - bytes, path: pathText(path) }
+    return { from: input.offset - bytes, claimedPath: pathText(path) }
   }
 
   /** Records each point of missing compressed data between two znodes as a lost range. */
