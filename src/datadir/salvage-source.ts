@@ -3,11 +3,13 @@
  * after it, because its blocks are independent. A second read gives the same bytes. Memory is constant at any
  * compression ratio.
  */
+
 import { type CompressedLoss, snappySalvage } from '../formats/compression/snappy-salvage.ts'
 import { FormatError } from '../formats/errors.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
 import { type ByteSource, openAt, openSource } from '../io/byte-source.ts'
-import { type Compression, gunzipUntilError } from '../io/decompress.ts'
+import type { Compression } from '../io/decompress.ts'
+import { gunzipUntilError } from '../io/gzip-reader.ts'
 import { fromChunks, type Read, readChunks, readFully } from '../io/pieces.ts'
 import { isCode } from '../support/errors.ts'
 

@@ -1,9 +1,11 @@
 /* Opens files, pipes and standard input as sources of decompressed bytes. */
-import { fstatSync, readSync } from 'node:fs'
+
+import { fstatSync, readSync, type Stats } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { SNAPPY_MAGIC } from '../formats/compression/snappy.ts'
 import { fileError, interrupted, throwFileError, withFileErrors, ZkopsError } from '../support/errors.ts'
-import { type Compression, compressionOf, createDecompressor, type Reopen } from './decompress.ts'
+import { type Compression, compressionOf, createDecompressor } from './decompress.ts'
+import type { Reopen } from './gzip-reader.ts'
 import { fromChunks, type Read, readFully } from './pieces.ts'
 import { openQuietly } from './quiet-open.ts'
 import { bytesAt, fileReader, type ReadNow, reopenNonBlocking, streamReader } from './raw-readers.ts'
@@ -51,47 +53,81 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     handle = path === '-' ? undefined : await openQuietly(path)
     const stat = handle === undefined ? fstatSync(STDIN) : await handle.stat()
     if (stat.isDirectory()) throw new ZkopsError('input.unreadable', `${file} is a directory`, { file })
-    const isSeekable = stat.isFile()
-    if (handle !== undefined && !isSeekable) handle = await reopenNonBlocking(handle, file)
+    if (handle !== undefined && !stat.isFile()) handle = await reopenNonBlocking(handle, file)
 
-    const fd = handle?.fd ?? STDIN
-    let isClosed = false
-    // Until the first seek, null makes reads continue at the descriptor's own position.
-    let position: number | null = null
-    // Gzip reads ahead even during close, when the descriptor may already belong to another file. A read after the
-    // close therefore reports the end of the input.
-    const readNow: ReadNow = (into) => {
-      const count = isClosed ? 0 : readSync(fd, into, 0, into.length, position)
-      if (position !== null) position += count
-      return count
-    }
-    const readRaw = isSeekable ? fileReader(readNow, signal) : streamReader(handle, readNow, signal)
-
-    // Damaged gzip data is recovered by reading it a second time, which only a named regular file allows.
-    const reopen = isSeekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
-    const reader = await openDecompressed(file, readRaw, reopen, keepCompressed)
-    const { compression } = reader
-    const hasRandomAccess = isSeekable && compression === 'none'
-    const randomAccess: Pick<ByteSource, 'readAt' | 'seek'> = {
-      readAt: async (offset, count) => withFileErrors(file, () => bytesAt(fd, offset, count, signal)),
-      seek(offset) {
-        position = offset
-      },
-    }
-    return {
-      compression,
-      sizeBytes: isSeekable ? stat.size : undefined,
-      read: (into) => reader.read(into).catch(throwFileError(file)),
-      ...(hasRandomAccess ? randomAccess : {}),
-      close: async () => {
-        await reader.end?.()
-        isClosed = true
-        await handle?.close()
-      },
-    }
+    return await createSource({ file, path, handle, stat }, signal, keepCompressed)
   } catch (error) {
     await handle?.close()
     throw fileError(error, file)
+  }
+}
+
+interface OpenInput {
+  /** The name for messages. It differs from `path` if a file substitutes for standard input. */
+  readonly file: string
+  readonly path: string
+  readonly handle: FileHandle | undefined
+  readonly stat: Stats
+}
+
+async function createSource(
+  { file, path, handle, stat }: OpenInput,
+  signal: AbortSignal | undefined,
+  keepCompressed: boolean,
+): Promise<ByteSource> {
+  const fd = handle?.fd ?? STDIN
+  const cursor = descriptorCursor(fd)
+  const isSeekable = stat.isFile()
+  const readRaw = isSeekable ? fileReader(cursor.read, signal) : streamReader(handle, cursor.read, signal)
+
+  // Damaged gzip data is recovered by reading it a second time, which only a named regular file allows.
+  const reopen = isSeekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
+  const reader = await openDecompressed(file, readRaw, reopen, keepCompressed)
+  const { compression } = reader
+  const hasRandomAccess = isSeekable && compression === 'none'
+  const randomAccess: Pick<ByteSource, 'readAt' | 'seek'> = {
+    readAt: async (offset, count) => withFileErrors(file, () => bytesAt(fd, offset, count, signal)),
+    seek: cursor.seek,
+  }
+  return {
+    compression,
+    sizeBytes: isSeekable ? stat.size : undefined,
+    read: (into) => reader.read(into).catch(throwFileError(file)),
+    ...(hasRandomAccess ? randomAccess : {}),
+    close: async () => {
+      await reader.end?.()
+      cursor.end()
+      await handle?.close()
+    },
+  }
+}
+
+interface Cursor {
+  readonly read: ReadNow
+  seek(offset: number): void
+  /**
+   * Makes later reads report the end of the input. Gzip reads ahead even during close, when the descriptor may already
+   * belong to another file.
+   */
+  end(): void
+}
+
+function descriptorCursor(fd: number): Cursor {
+  let hasEnded = false
+  // Until the first seek, null makes reads continue at the descriptor's own position.
+  let position: number | null = null
+  return {
+    read(into) {
+      const count = hasEnded ? 0 : readSync(fd, into, 0, into.length, position)
+      if (position !== null) position += count
+      return count
+    },
+    seek(offset) {
+      position = offset
+    },
+    end() {
+      hasEnded = true
+    },
   }
 }
 
