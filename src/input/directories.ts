@@ -1,17 +1,17 @@
-/* The part of `openInput` that needs the resolver. */
+/*
+ * Resolves the user's paths to the snapshot and log directories of one or more servers. A backup repository is refused,
+ * and so is a single path that contains several servers.
+ */
+
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
-import { isDirectory, rootOf, versionDirectoryIn } from '../datadir/data-files.ts'
+import { isDirectory, versionDirectoryIn } from '../datadir/data-files.ts'
 import { isRepository } from '../datadir/file-kind.ts'
 import type { ReadLogsOptions } from '../datadir/read/read-logs.ts'
-import { namedConfig } from '../datadir/resolve/arguments.ts'
-import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
+import type { DataLocation } from '../datadir/resolve/input.ts'
 import { type Layout, type LayoutOptions, resolveLayout } from '../datadir/resolve/layout.ts'
-import { pairOf } from '../datadir/resolve/pairs.ts'
 import { ancestors, canonical, hasData, requireReadable, storeAt } from '../datadir/resolve/stores.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { quoted } from '../support/shell-words.ts'
-import { warn } from '../support/warn.ts'
 import type { MemberSelection } from './open.ts'
 
 /** A repository is searched for up to the root of any realistic path. */
@@ -41,15 +41,19 @@ export async function resolveAllServerDirectories(
   options: ServersOptions,
 ): Promise<DataLocation[]> {
   const { config, logDirs, members } = options
-  if (members !== undefined) {
-    const hasPaths = directories.length > 0 || config !== undefined || logDirs !== undefined
-    const localServers = hasPaths
-      ? await resolveAllServerDirectories(directories, { ...options, members: undefined })
-      : []
-    const { openMembers } = await import('./member/open.ts')
-    return [...localServers, ...(await openMembers(members, { ...options, mayEvict: false, showsHost: hasPaths }))]
-  }
+  if (members === undefined) return resolveLocalServers(directories, options)
 
+  const hasPaths = directories.length > 0 || config !== undefined || logDirs !== undefined
+  const localServers = hasPaths ? await resolveLocalServers(directories, options) : []
+  const { openMembers } = await import('./member/open.ts')
+  const remoteServers = await openMembers(members, { ...options, mayEvict: false, showsHost: hasPaths })
+  return [...localServers, ...remoteServers]
+}
+
+async function resolveLocalServers(
+  directories: readonly string[],
+  { config, logDirs }: ServersOptions,
+): Promise<DataLocation[]> {
   // Without a directory, --config selects one server.
   const count = Math.max(directories.length, 1)
   if (logDirs !== undefined && logDirs.length !== count) {
@@ -91,58 +95,8 @@ export function refuseRepository(path: string): void {
   })
 }
 
-function enclosingRepository(path: string): string | undefined {
+export function enclosingRepository(path: string): string | undefined {
   return ancestors(canonical(path), MAX_ANCESTORS).find(isRepository)
-}
-
-/**
- * The directories that a reader of logs opens: that of the logs, and the dataDir if it has snapshots, which can explain
- * gaps between logs. `explicitLogDir` is a directory that the user specified and that contains logs.
- */
-export async function logDirectories(
-  options: LayoutOptions,
-  explicitLogDir: string | undefined,
-): Promise<{ paths: readonly string[]; layout: Layout }> {
-  const { location: dataPath, logDir, layout } = treeDirectories(options)
-  const logs = explicitLogDir ?? logDir ?? dataPath
-  const { snapshots, error } = storeAt(layout.snapshots)
-  if (error !== undefined && logs !== dataPath) warn(`${error.message}. Gaps that a snapshot covers are reported too.`)
-  return { paths: snapshots.length > 0 ? [logs, dataPath] : [logs], layout }
-}
-
-/** The user's path is returned as typed if it is the dataDir or its version-2 subdirectory. */
-export function treeDirectories(
-  options: LayoutOptions,
-): Pick<DataInput, 'location' | 'logDir'> & { readonly layout: Layout } {
-  const { directory } = options
-  const layout = singleLayout(resolveLayout(options))
-  const { dataDir, dataLogDir, snapshots, logs } = layout
-  warnOfOtherLogs(layout)
-  const repository = enclosingRepository(snapshots)
-  if (repository !== undefined) {
-    warn(`${dataDir.value} is inside a backup repository and may contain uncommitted transactions. Pass ${repository}.`)
-  }
-  const namesDataDir = directory !== undefined && resolve(rootOf(directory)) === resolve(dataDir.value)
-  const dataPath = namesDataDir ? directory : dataDir.value
-  return { location: dataPath, logDir: logs === snapshots ? undefined : (options.logDir ?? dataLogDir.value), layout }
-}
-
-/** Warns if a directory has both snapshots and logs, but may still have a separate dataLogDir. */
-export function checkForOtherLogs(directory: string): void {
-  if (pairOf(storeAt(directory)).candidates.length > 0) warnOfOtherLogs(resolveLayout({ directory }))
-}
-
-function warnOfOtherLogs({ unknowns: [unknown], candidates, snapshots }: Layout): void {
-  if (unknown?.fact !== 'dataLogDir') return
-  // The logs beside the snapshots may be left over from before one of the candidates became the dataLogDir.
-  const mayReadOldLogs = candidates.length > 0 && storeAt(snapshots).logs.length > 0
-  if (!mayReadOldLogs) return
-  warn(`the dataLogDir is unknown: ${unknown.why}. ${unknown.hint}`)
-}
-
-/** Whether `path` is a directory, and the configuration names the directories of another machine. */
-export async function isCopyOf(path: string, config: string): Promise<boolean> {
-  return !existsSync(namedConfig(config).dataDir) && path !== '-' && (await isDirectory(path))
 }
 
 /** Throws `input.ambiguous` if the path contains several servers. */

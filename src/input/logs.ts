@@ -11,7 +11,7 @@ import type { LogInput, LogOptions } from './open.ts'
 import { repositorySource } from './repository.ts'
 
 export async function logInput(request: LogOptions): Promise<LogInput> {
-  const { logPaths: paths, config, logDir, window = {}, juteMaxbuffer, signal, progress } = request
+  const { logPaths: paths, window = {}, juteMaxbuffer, signal, progress } = request
   const commonFields = { juteMaxbuffer, signal, progress, findings: [] }
 
   // A command that needs the state of the tree gets all of a member's logs, not only those in the selected range.
@@ -20,9 +20,8 @@ export async function logInput(request: LogOptions): Promise<LogInput> {
   if (member !== undefined) {
     const { logs, snapshots, findings } = member
     const hasSeparateSnapshots = logs !== snapshots && (await listLogs(snapshots)).snapshots.length > 0
-    return withRecordLimit({ ...commonFields, findings, logPaths: hasSeparateSnapshots ? [logs, snapshots] : [logs] }, [
-      member.layout,
-    ])
+    const logPaths = hasSeparateSnapshots ? [logs, snapshots] : [logs]
+    return withRecordLimit({ ...commonFields, findings, logPaths }, [member.layout])
   }
 
   const source = repositorySource(paths, request)
@@ -32,6 +31,13 @@ export async function logInput(request: LogOptions): Promise<LogInput> {
     return { ...commonFields, ...fetched, logPaths: [location] }
   }
 
+  return localLogInput(request, commonFields)
+}
+
+async function localLogInput(
+  { logPaths: paths, config, logDir }: LogOptions,
+  commonFields: Omit<LogInput, 'logPaths'>,
+): Promise<LogInput> {
   if (paths.length === 0 && config === undefined) {
     if (logDir !== undefined) return { ...commonFields, logPaths: [logDir] }
     throw new ZkopsError('usage', 'no transaction logs specified', {
@@ -55,7 +61,7 @@ async function listServers(paths: readonly string[], config: string | undefined)
   const servers: LayoutOptions[] = paths.map((directory) => ({ directory }))
   if (config === undefined) return servers
   if (paths.length === 1) {
-    const { isCopyOf } = await import('./directories.ts')
+    const { isCopyOf } = await import('./reader-directories.ts')
     if (await isCopyOf(paths[0]!, config)) return [{ ...servers[0], config }]
   }
   return [...servers, { config }]
@@ -87,26 +93,33 @@ async function distinctLogPaths(
   return { logPaths, layouts }
 }
 
+interface ServerLogs {
+  readonly paths: readonly string[]
+  /** Absent if the user's path is read as it is. */
+  readonly layout?: Layout
+}
+
 /** Finds the paths to read for one server. The snapshots are included because they show which gaps are harmless. */
-async function findLogPaths(server: LayoutOptions): Promise<{ paths: readonly string[]; layout?: Layout }> {
+async function findLogPaths(server: LayoutOptions): Promise<ServerLogs> {
   const { directory: path, config, logDir } = server
-  let explicitLogDir: string | undefined
   const isOnlyPath = path !== undefined && config === undefined && logDir === undefined
-  // A lone file, or a directory with both logs and snapshots, is read as it is, without resolving a layout.
-  if (isOnlyPath && !isConfigName(path)) {
-    if (await isFileOrStdin(path)) {
-      rejectEmptyFile(path)
-      return { paths: [path] }
-    }
-    const { logs, snapshots } = await listLogs(await versionDirectoryIn(path))
-    if (logs.length > 0 && snapshots.length > 0) {
-      const { checkForOtherLogs } = await import('./directories.ts')
-      checkForOtherLogs(path)
-      return { paths: [path] }
-    }
-    if (logs.length > 0) explicitLogDir = path
+  if (!isOnlyPath || isConfigName(path)) return logsFromLayout(server)
+
+  if (await isFileOrStdin(path)) {
+    rejectEmptyFile(path)
+    return { paths: [path] }
   }
 
-  const { logDirectories } = await import('./directories.ts')
+  const { logs, snapshots } = await listLogs(await versionDirectoryIn(path))
+  if (logs.length === 0) return logsFromLayout(server)
+  if (snapshots.length === 0) return logsFromLayout(server, path)
+
+  const { checkForOtherLogs } = await import('./reader-directories.ts')
+  checkForOtherLogs(path)
+  return { paths: [path] }
+}
+
+async function logsFromLayout(server: LayoutOptions, explicitLogDir?: string): Promise<ServerLogs> {
+  const { logDirectories } = await import('./reader-directories.ts')
   return logDirectories(server, explicitLogDir)
 }

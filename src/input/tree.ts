@@ -61,7 +61,7 @@ async function locateTree(request: TreeOptions): Promise<DataInput> {
     return { ...commonFields, kind: 'file', location: path, logDir, logs: await logsToReplay(request, { logDir }) }
   }
 
-  const { treeDirectories } = await import('./directories.ts')
+  const { treeDirectories } = await import('./reader-directories.ts')
   const directories = treeDirectories({ ...request, directory: path })
   return { ...commonFields, ...directories, kind: 'directory', logs: await logsToReplay(request, directories) }
 }
@@ -69,7 +69,7 @@ async function locateTree(request: TreeOptions): Promise<DataInput> {
 /** A single snapshot file has logs only if --log-dir or --config names them. */
 async function logDirOfSnapshot(request: TreeOptions): Promise<string | undefined> {
   if (request.config === undefined) return request.logDir
-  const { treeDirectories } = await import('./directories.ts')
+  const { treeDirectories } = await import('./reader-directories.ts')
   const configuredDirectories = treeDirectories({ ...request, directory: undefined })
   return request.logDir ?? configuredDirectories.logDir
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { markerSplitter } from '../../src/input/member/remote-files.ts'
+import { markerSplitter } from '../../src/input/member/transfer.ts'
 
 test('markers are found wherever the pieces of a transfer end', () => {
   const marker = (text: string): string => `\nedge${text.padStart(40)}`

@@ -1,12 +1,13 @@
 /* Completes a member's copy with its undo bundles and broken links, so that the local code finds what it would find there. */
-import { existsSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
+
+import { existsSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { mapPaths, resolveBundlePath } from '../../change/files/bundle-paths.ts'
 import { listBundles } from '../../change/files/read-bundles.ts'
 import { BUNDLE_FILE, type Bundle } from '../../change/files/undo-bundle.ts'
-import { changedName, findChangedSibling, listOtherFiles } from '../../change/files/undo-state.ts'
+import { findChangedSibling } from '../../change/files/undo-state.ts'
 import type { MemberCopy } from '../../change/member/edits.ts'
-import { type HostFiles, inspectHost, otherFiles } from '../../change/member/host-files.ts'
+import { type HostFiles, inspectHost } from '../../change/member/host-files.ts'
+import { targetsOf, translateManifest } from './copied-manifest.ts'
 import type { MemberLocation, RemoteCopy } from './open.ts'
 import { asUnreachable } from './remote-files.ts'
 
@@ -14,8 +15,6 @@ const NO_BYTES = Buffer.alloc(0)
 
 /** Matches no state of the member's files, so the copy counts as outdated. */
 const STALE_FINGERPRINT = ''
-/** Matches no real file, so its directory counts as changed. */
-const IMPOSSIBLE_STATUS = { bytes: -1, mtimeMs: 0 }
 
 const VISIBLE_DATA_FILE = /\/version-2\/[^./][^/]*$/
 
@@ -37,13 +36,17 @@ export async function completeCopy({ layout, remote }: MemberLocation, signal: A
     mirror.addFile(join(directory, BUNDLE_FILE), Buffer.from(manifest))
   }
 
-  // The state of a bundle is derived from the checksums of its target files, so their content is fetched now.
-  for (const bundle of await listBundles(layout.dataDir.value)) {
-    if ((await findChangedSibling(bundle)) !== undefined) continue
-    const targets = new Set(bundle.entries.map(({ target }) => target))
-    await mirror.fetchNow(remote.listing.files.filter(({ path }) => targets.has(mirror.pathOf(path))))
-  }
+  await fetchTargets(layout.dataDir.value, remote)
   return copy
+}
+
+/** The state of a bundle is derived from the checksums of its target files, so their content is needed. */
+async function fetchTargets(dataDir: string, { mirror, listing }: RemoteCopy): Promise<void> {
+  for (const bundle of await listBundles(dataDir)) {
+    if ((await findChangedSibling(bundle)) !== undefined) continue
+    const targets = targetsOf(bundle)
+    await mirror.fetchNow(listing.files.filter(({ path }) => targets.has(mirror.pathOf(path))))
+  }
 }
 
 /** Fetches the old and new files of a bundle in the copy. Only finishing or undoing it needs them. */
@@ -85,36 +88,4 @@ function addBrokenLink(path: string, target: string): void {
   if (existsSync(path) || !existsSync(dirname(path))) return
   symlinkSync(target, path)
   if (existsSync(path)) rmSync(path)
-}
-
-/**
- * Rewrites a member's manifest with the paths of the copy. The copy lacks hidden files and exact times, so the member's
- * own listing decides whether a directory has changed.
- */
-async function translateManifest(
-  manifestText: string,
-  { host, files }: MemberCopy,
-  { mirror }: RemoteCopy,
-): Promise<string> {
-  const manifest: Bundle = JSON.parse(manifestText)
-  const onMember = mapPaths(manifest, (path) => resolveBundlePath(host.dataDir, path))
-  const inCopy = mapPaths(onMember, (path) => mirror.pathOf(path))
-  const targetsOf = ({ entries }: Bundle): ReadonlySet<string> => new Set(entries.map(({ target }) => target))
-
-  const folders = inCopy.folders.map(async (directory, i) => {
-    const changedFile = changedName(
-      directory.others,
-      otherFiles(files, onMember.folders[i]!.folder, targetsOf(onMember)),
-    )
-    const others = existsSync(directory.folder) ? await listOtherFiles(directory.folder, targetsOf(inCopy)) : []
-    return {
-      ...directory,
-      // Recording the copy's own files makes the directory look unchanged. An impossible entry carries a change over.
-      others: changedFile === undefined ? others : [...others, { name: changedFile, ...IMPOSSIBLE_STATUS }],
-    }
-  })
-
-  // A bundle that belongs to the member's dataDir must belong to the copy's. Any other root is kept.
-  const root = manifest.root === files.realDataDir ? realpathSync(mirror.pathOf(host.dataDir)) : manifest.root
-  return JSON.stringify({ ...inCopy, root, folders: await Promise.all(folders) })
 }

@@ -1,34 +1,16 @@
 /* Operations print commands with the paths that they read. For a member's copy, these become --member. Pure. */
+
 import type { Layout } from '../../datadir/resolve/layout.ts'
-import { quoted, shellWords } from '../../support/shell-words.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { type Argument, isFlag, replaceCommands } from './printed-commands.ts'
 
 export interface CopiedMember {
   readonly id: number
   readonly layout: Layout
 }
 
-/** A shell word, without the punctuation of the sentence around it. */
-const WORD = String.raw`(?:'[^'\n]*'|\\'|[\w@%+=/-]|[.,:]+(?=[\w/]))+`
-/** A flag up to the start of its value. It captures the name. --list and --sudo take no value. */
-const FLAG_BEFORE_VALUE = '(?!--(?:list|sudo) )(--[a-z-]+)(?:=| (?!-))'
-/** The start of a switch, a path, or the id of an undo bundle. Any other word belongs to the sentence. */
-const BARE_ARGUMENT_START = String.raw`(?=[-/'\d])`
-const ARGUMENT = new RegExp(` (?:${FLAG_BEFORE_VALUE}|${BARE_ARGUMENT_START})(${WORD})`, 'g')
-/** The commands that accept --member. */
-const COMMAND_NAMES =
-  'data [a-z-]+|epoch [a-z]+|log (?:verify|dump|stat|diff)|snapshot (?:verify|show|du)|config lint|znode export'
-const COMMAND = new RegExp(`zkops (${COMMAND_NAMES})((?:${ARGUMENT.source})+)`, 'g')
-
 /** The flags that `--member` and the flags of its ensemble replace. */
 const REPLACED_FLAG = /^ --(ensemble|inventory|connect|sudo|check-files)\b/
-
-interface Argument {
-  /** As printed, with its leading space. */
-  readonly text: string
-  /** The flag whose value this is. Undefined for a positional argument or a switch. */
-  readonly flag: string | undefined
-  readonly value: string
-}
 
 /** What a path in a member's copy means to a command. `other` cannot be expressed with --member. */
 type PathRole = 'input' | 'log-dir' | 'snapshot' | 'other'
@@ -38,9 +20,7 @@ type PathRole = 'input' | 'log-dir' | 'snapshot' | 'other'
  * command with a path that --member cannot select is left as it is.
  */
 export function withMemberCommands(text: string, members: readonly CopiedMember[], ensembleFlags: string): string {
-  return text.replace(COMMAND, (command, commandName: string, argumentText: string) => {
-    return rewriteCommand(commandName, parseArguments(argumentText), members, ensembleFlags) ?? command
-  })
+  return replaceCommands(text, (commandName, args) => rewriteCommand(commandName, args, members, ensembleFlags))
 }
 
 /** Undefined if the command reads no member's copy, or a path that --member cannot select. */
@@ -64,22 +44,18 @@ function rewriteCommand(
   }
   if (ids.size === 0) return undefined
 
-  const flags = args
+  const operands = keptOperands(commandName, args, members)
+  const memberFlags = `${ensembleFlags} --member ${[...ids].join(',')}`
+  return `zkops ${commandName}${operands}${memberFlags}${keptFlags(args, members)}`
+}
+
+function keptFlags(args: readonly Argument[], members: readonly CopiedMember[]): string {
+  return args
     .filter((argument) => isFlag(argument) && findOwningMember(argument, members) === undefined)
     .map((argument) => argument.text)
     .filter((flag) => !REPLACED_FLAG.test(flag))
-  return `zkops ${commandName}${keptOperands(commandName, args, members)}${ensembleFlags} --member ${[...ids].join(',')}${flags.join('')}`
+    .join('')
 }
-
-function parseArguments(argumentText: string): readonly Argument[] {
-  return [...argumentText.matchAll(ARGUMENT)].map(([text, flag, word]) => ({
-    text,
-    flag,
-    value: shellWords(word!).words[0]!,
-  }))
-}
-
-const isFlag = ({ text }: Argument): boolean => text.startsWith(' -')
 
 function findOwningMember({ value }: Argument, members: readonly CopiedMember[]): CopiedMember | undefined {
   return members.find(({ layout }) => value.startsWith(`${layout.root}/`))
@@ -98,8 +74,11 @@ function keptOperands(commandName: string, args: readonly Argument[], members: r
   let operands = ''
   for (const argument of args) {
     const member = findOwningMember(argument, members)
-    if (member === undefined && !isFlag(argument)) operands += argument.text
-    if (member === undefined || argument.flag === '--log-dir' || seenIds.has(member.id)) continue
+    if (member === undefined) {
+      if (!isFlag(argument)) operands += argument.text
+      continue
+    }
+    if (argument.flag === '--log-dir' || seenIds.has(member.id)) continue
 
     seenIds.add(member.id)
     // In `data undo`, the operand that precedes the member's directory is the id of the bundle.
@@ -115,5 +94,6 @@ function inputPathsOf(
   { dataDir, dataLogDir, snapshots, logs, config }: Layout,
   commandName: string,
 ): readonly (string | null)[] {
-  return [dataDir.value, snapshots, config.value, ...(commandName.startsWith('log ') ? [dataLogDir.value, logs] : [])]
+  const paths = [dataDir.value, snapshots, config.value]
+  return commandName.startsWith('log ') ? [...paths, dataLogDir.value, logs] : paths
 }

@@ -8,24 +8,42 @@ const PROPERTY_OR_MEMORY_FLAG = /^-(D|Xm[sx]|XX:Max)/
 const withoutValue = (flag: string): string => flag.replace(/=.*/s, '=')
 
 /**
- * Merges the flags in the environment files with the surveyed flags. The surveyed flags take precedence if they are
- * current: they come from a process whose files were not edited after its start, or from the launcher of a stopped
- * server. Null if neither source has any information.
+ * How well the surveyed flags describe the server's next start. `complete`: they are all of its flags. `partial`: they
+ * apply, but there may be more. `unconfirmed`: the environment files may have replaced them.
  */
+type Reliability = 'complete' | 'partial' | 'unconfirmed'
+
+/** Merges the flags in the environment files with the surveyed flags. Null if neither source has any information. */
 export function surveyedJvm(survey: Survey, config: string, pathPrefix: string): JvmEnv | null {
-  const { process, launchers } = survey
   const fileEnv = launcherEnv(survey, config, pathPrefix)
-  const isPredicted = process === undefined && survey.installation?.jvm?.isExact === true
-  const isUnedited = process !== undefined && !launchers.some(({ modifiedMs }) => isAfterStart(survey, modifiedMs))
-  const areFlagsCurrent = isPredicted || isUnedited
-  const areFlagsComplete = isPredicted || (isUnedited && survey.flagsComplete)
+  const source = pathPrefix + flagSource(survey, config)
+  const reliability = reliabilityOf(survey)
+  if (reliability === 'complete') return { ...withFlags(fileEnv, survey.flags, source), unknown: [] }
+  if (reliability === 'partial') return withFlags(fileEnv, survey.flags, source)
 
-  const flags = areFlagsCurrent ? survey.flags : unevaluatedFlags(survey, fileEnv, pathPrefix)
-  if (!areFlagsCurrent && flags.length === 0) return fileEnv
+  // Unconfirmed flags only add to what the files say.
+  const extraFlags = unevaluatedFlags(survey, fileEnv, pathPrefix)
+  if (extraFlags.length === 0) return fileEnv
+  const mergedEnv = withFlags(fileEnv, extraFlags, source)
+  return { ...mergedEnv, heapBytes: fileEnv?.heapBytes ?? mergedEnv.heapBytes }
+}
 
-  const launcherFile = launchers[0]?.path ?? config
-  const flagSource = process === undefined ? launcherFile : `/proc/${process.pid}/cmdline`
-  const file = pathPrefix + flagSource
+function reliabilityOf(survey: Survey): Reliability {
+  // The flags of a stopped server are predicted from its launcher.
+  if (survey.process === undefined) return survey.installation?.jvm?.isExact === true ? 'complete' : 'unconfirmed'
+  const isEditedSinceStart = survey.launchers.some(({ modifiedMs }) => isAfterStart(survey, modifiedMs))
+  if (isEditedSinceStart) return 'unconfirmed'
+  return survey.flagsComplete ? 'complete' : 'partial'
+}
+
+/** The file to which the surveyed flags are attributed. */
+function flagSource({ process, launchers }: Survey, config: string): string {
+  if (process !== undefined) return `/proc/${process.pid}/cmdline`
+  return launchers[0]?.path ?? config
+}
+
+/** Overrides the properties and the heap size of the environment files with `flags`, which come from `file`. */
+function withFlags(fileEnv: JvmEnv | null, flags: readonly string[], file: string): JvmEnv {
   const relevantFlags = flags.filter((flag) => PROPERTY_OR_MEMORY_FLAG.test(flag))
   const flagEnv = parseJvmFlags(file, relevantFlags)
   const incompleteNote = { file, line: 1, prefix: '', message: 'the launcher may add more flags' }
@@ -33,8 +51,8 @@ export function surveyedJvm(survey: Survey, config: string, pathPrefix: string):
   return {
     ...baseEnv,
     properties: mergedProperties(fileEnv, flagEnv.properties),
-    heapBytes: areFlagsCurrent ? flagEnv.heapBytes : (fileEnv?.heapBytes ?? flagEnv.heapBytes),
-    unknown: areFlagsComplete ? [] : (fileEnv?.unknown ?? [incompleteNote]),
+    heapBytes: flagEnv.heapBytes,
+    unknown: fileEnv?.unknown ?? [incompleteNote],
   }
 }
 

@@ -6,11 +6,9 @@
 
 import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { logFile } from '../../datadir/data-files.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { isLiveLogName } from '../../datadir/names.ts'
-import { type ReadLogsOptions, readLog } from '../../datadir/read/read-logs.ts'
-import { createKernel } from '../../formats/kernel/create.ts'
+import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { arrivingSource } from '../../io/arriving-source.ts'
@@ -23,12 +21,20 @@ import { usableBytes } from '../../support/free-space.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { onShutdown } from '../../support/shutdown.ts'
 import { warn } from '../../support/warn.ts'
-import { inZxidOrder, spaceFor, zxidOf } from './listed-files.ts'
-import { ACCESS_HINT, BLOCK_BYTES, type FileRequest, type ListedFile, transfer, unreadable } from './remote-files.ts'
+import { dropUnfinishedRecord } from './growing-log.ts'
+import { spaceFor } from './listed-files.ts'
+import { laterFiles, likelyNextFiles } from './read-ahead.ts'
+import { ACCESS_HINT, type ListedFile, unreadable } from './remote-files.ts'
+import { BLOCK_BYTES, type FileRequest, transfer } from './transfer.ts'
 
 export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   /** No reader returns to a file by its path alone, so a copy may be dropped to free space. */
   readonly mayEvict: boolean
+}
+
+interface MirrorRequest extends FileRequest {
+  readonly file: ListedFile
+  onEnd?: (exists: boolean) => void
 }
 
 /** A record that is not aligned to blocks reaches into one more at each end. */
@@ -146,7 +152,7 @@ export class Mirror {
     const file = [...this.#files].find(({ path }) => this.pathOf(path) === copy)
     if (file === undefined) return false
     if (!file.isReadable) throw unreadable(this.#server, file.path, 'permission denied', ACCESS_HINT)
-    if (!this.#fetchedExtents.has(file)) await this.fetchNow([file, ...this.#laterFiles(file)])
+    if (!this.#fetchedExtents.has(file)) await this.fetchNow([file, ...laterFiles(file, [...this.#files])])
     return !this.#purgedFiles.has(file)
   }
 
@@ -176,27 +182,15 @@ export class Mirror {
 
   /** A purged log is read as one without records, so that the newer logs are still read. */
   async #fetchToRead(file: ListedFile, extent: Extent, progress = this.#options.progress): Promise<void> {
-    await this.#fetch([file], extent, progress, () => (this.#options.readsAhead ? this.#likelyNextFiles(file) : []))
+    await this.#fetch([file], extent, progress, () => this.#filesAhead(file))
     if (!this.#purgedFiles.has(file)) return
     if (!isLiveLogName(file.path)) throw this.#purgedError(file)
     warn(`${this.#purgedError(file).message}, so its transactions are missing.`)
   }
 
-  /** A snapshot is followed by its logs. A reader that opens a second snapshot is taken to need the later ones too. */
-  #likelyNextFiles(file: ListedFile): readonly ListedFile[] {
-    const zxid = zxidOf(file, 'snapshot')
-    if (zxid === undefined) return this.#laterFiles(file)
-    const logs = inZxidOrder([...this.#files], 'log')
-    const firstLogIndex = logs.findLastIndex((log) => zxidOf(log, 'log')! <= zxid)
-    const logsToReplay = logs.slice(Math.max(0, firstLogIndex))
-    const hasFetchedSnapshot = inZxidOrder([...this.#fetchedExtents.keys()], 'snapshot').length > 0
-    return hasFetchedSnapshot ? [...this.#laterFiles(file), ...logsToReplay] : logsToReplay
-  }
-
-  #laterFiles(file: ListedFile): readonly ListedFile[] {
-    const siblings = [...this.#files].filter(({ path }) => dirname(path) === dirname(file.path))
-    const series = inZxidOrder(siblings, zxidOf(file, 'log') === undefined ? 'snapshot' : 'log')
-    return series.includes(file) ? series.slice(series.indexOf(file) + 1) : []
+  #filesAhead(file: ListedFile): readonly ListedFile[] {
+    if (!this.#options.readsAhead) return []
+    return likelyNextFiles(file, [...this.#files], [...this.#fetchedExtents.keys()])
   }
 
   /** Waits only for `wanted`. If a file of `ahead` fails, it is fetched again when a reader opens it. */
@@ -241,7 +235,7 @@ export class Mirror {
   #transfer(files: readonly ListedFile[], extent: Extent): readonly Promise<void>[] {
     const { juteMaxbuffer, signal } = this.#options
     const requests = files.map((file) => {
-      const request = { file, path: file.path, copy: this.#newPartialPath(file), onEnd(_: boolean): void {} }
+      const request: MirrorRequest = { file, path: file.path, copy: this.#newPartialPath(file) }
       fs.writeFileSync(request.copy, file.head)
       return request
     })
@@ -250,21 +244,24 @@ export class Mirror {
     const fromBlock = extent === 'all' ? 0 : -tailBlocks
     const progress = { update: (done: number): void => this.#progress.update(done) }
     const wholeTransfer = transfer(this.#server, requests, fromBlock, { signal, progress })
-    return requests.map((request) => {
-      const { file, copy } = request
-      if (extent === 'all') this.#activeRequests.set(file, request)
-      // The transfer reports the end of each file through `onEnd`. Its failure rejects the files that have not arrived.
-      const arrival = new Promise<boolean>((resolve, reject) => {
-        request.onEnd = resolve
-        wholeTransfer.catch(reject)
-      })
-      const publication = arrival
-        .finally(() => this.#activeRequests.delete(file))
-        .then((exists) => this.#finishCopy(file, copy, { extent, exists }))
-      const cleanup = publication.catch(() => fs.rmSync(copy, { force: true })).then(() => this.#transfers.delete(file))
-      this.#transfers.set(file, cleanup)
-      return publication
+    return requests.map((request) => this.#publishOnArrival(request, wholeTransfer, extent))
+  }
+
+  /** Replaces the placeholder once its file has arrived, or deletes the partial copy if that fails. */
+  #publishOnArrival(request: MirrorRequest, wholeTransfer: Promise<void>, extent: Extent): Promise<void> {
+    const { file, copy } = request
+    if (extent === 'all') this.#activeRequests.set(file, request)
+    // The transfer reports the end of each file through `onEnd`. Its failure rejects the files that have not arrived.
+    const arrival = new Promise<boolean>((resolve, reject) => {
+      request.onEnd = resolve
+      wholeTransfer.catch(reject)
     })
+    const publication = arrival
+      .finally(() => this.#activeRequests.delete(file))
+      .then((exists) => this.#finishCopy(file, copy, { extent, exists }))
+    const cleanup = publication.catch(() => fs.rmSync(copy, { force: true })).then(() => this.#transfers.delete(file))
+    this.#transfers.set(file, cleanup)
+    return publication
   }
 
   /** The copy of a purged file keeps only the header. */
@@ -277,7 +274,7 @@ export class Mirror {
       this.#purgedFiles.add(file)
       fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
     } else if (file === this.#growingLog && extent === 'all') {
-      await this.#dropUnfinishedRecord(file, copy)
+      await dropUnfinishedRecord(this.#server, file.path, copy, { ...this.#options, progress: noProgress })
     }
     this.#publish(file, copy, extent)
   }
@@ -298,36 +295,8 @@ export class Mirror {
     this.#fetchedExtents.set(file, extent)
   }
 
-  /**
-   * The server may have been writing the last record while the log was copied. If the copy does not end cleanly, its
-   * end is fetched again. If more records are readable then, the copy is zeroed after the earlier end, because the new
-   * end may be unfinished too. Otherwise the log is damaged, and is left for the reader to report.
-   */
-  async #dropUnfinishedRecord({ path }: ListedFile, copy: string): Promise<void> {
-    if (await logEnds(copy, payloadLimit(this.#options.juteMaxbuffer))) return
-    const end = await this.#endOfRecords(copy)
-    await transfer(this.#server, [{ path, copy }], Math.floor(end / BLOCK_BYTES), {
-      ...this.#options,
-      progress: noProgress,
-    })
-    if ((await this.#endOfRecords(copy)) <= end) return
-
-    // Truncating and extending the copy replaces the record with zeros.
-    const { size } = fs.statSync(copy)
-    fs.truncateSync(copy, Math.max(end, LOG_HEADER_BYTES))
-    fs.truncateSync(copy, size)
-  }
-
   #purgedError({ path }: ListedFile): ZkopsError {
     const message = `${path} was deleted on server ${this.#server.id} before it could be read`
     return new ZkopsError('input.missing', message, { hint: 'Run the command again.' })
-  }
-
-  async #endOfRecords(file: string): Promise<number> {
-    const options = { ...this.#options, progress: noProgress }
-    for await (const part of readLog(createKernel(), logFile(file), true, { passUnknown: true }, options)) {
-      if (part.kind === 'end' && part.end.kind === 'records') return part.end.offset
-    }
-    return 0
   }
 }
