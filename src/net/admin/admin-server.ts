@@ -8,12 +8,13 @@
  * user with all permissions on /. Otherwise they return 401 or 403.
  */
 
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
+import type { OutgoingHttpHeaders } from 'node:http'
 import { parseJson } from '../../formats/payload/json.ts'
 import { isCode, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
-import { converse, type Endpoint, type ExchangeOptions, remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
+import { type Endpoint, type ExchangeOptions, remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
+import { httpGet } from './http-get.ts'
 
 export const HTTP_STATUS = {
   ok: 200,
@@ -70,18 +71,23 @@ export async function adminCommand(endpoint: Endpoint, command: string, options:
   const json = parseJson(response.body)?.value
   const body = isRecord(json) ? json : undefined
 
-  const { onChallenge: challengeCredentials } = options
-  // The port may be a guess, so not every 401 gets the password. Either the `command` field identifies an AdminServer,
-  // or the credentials use the Basic scheme, which is meant for a proxy.
-  const isChallenged =
-    status === HTTP_STATUS.unauthorized &&
-    (typeof body?.command === 'string' || isBasic(challengeCredentials ?? options.auth))
-  if (isChallenged && challengeCredentials != null) {
-    return adminCommand(endpoint, command, { ...options, auth: challengeCredentials, onChallenge: null })
+  if (status === HTTP_STATUS.unauthorized && isTrustedChallenge(body, options)) {
+    const { onChallenge } = options
+    if (onChallenge != null) {
+      return adminCommand(endpoint, command, { ...options, auth: onChallenge, onChallenge: null })
+    }
+    // A denial by the AdminServer itself is handled with its other responses.
+    const isFromProxy = body?.command === undefined
+    if (isFromProxy) throw notAllowed(endpoint, command, status, null)
   }
-  // A proxy has rejected the credentials. A denial by the AdminServer itself is handled with its other responses.
-  if (isChallenged && body?.command === undefined) throw notAllowed(endpoint, command, status, null)
   return { ...interpretResponse(endpoint, command, status, body), clock }
+}
+
+/** The port may be a guess, so not every 401 gets the password. */
+function isTrustedChallenge(body: AdminReply['body'] | undefined, { onChallenge, auth }: AdminOptions): boolean {
+  const isFromAdminServer = typeof body?.command === 'string'
+  // Credentials with the Basic scheme are meant for a proxy.
+  return isFromAdminServer || isBasic(onChallenge ?? auth)
 }
 
 export const isDenied = (status: number): boolean =>
@@ -142,39 +148,6 @@ export class NotHttpError extends ZkopsError {}
 
 function notAdminServerError(endpoint: Endpoint, why: string, ErrorClass = ZkopsError): ZkopsError {
   return new ErrorClass('server.answer', `${hostPort(endpoint)} is not an AdminServer: ${why}`)
-}
-
-interface HttpResponse {
-  readonly status: number
-  readonly date: string | undefined
-  /** Incomplete if the peer closed the connection early. */
-  readonly body: string
-}
-
-/**
- * Sends a GET request, and returns null if the peer does not respond with HTTP. The socket, plaintext or TLS, comes from
- * `converse`, so name lookup, limits and errors are the same as for every other query.
- */
-async function httpGet(
-  endpoint: Endpoint,
-  path: string,
-  headers: OutgoingHttpHeaders,
-  options: ExchangeOptions,
-): Promise<HttpResponse | null> {
-  const { get } = process.getBuiltinModule('node:http')
-  // node:http throws on characters outside Latin-1, which an internationalized host name may have.
-  const host = Buffer.from(hostPort(endpoint)).toString('latin1')
-  const chunks: Buffer[] = []
-  let response: IncomingMessage | undefined
-  await converse(endpoint, path, options, (socket) => {
-    const request = get({ path, headers: { Host: host, ...headers }, createConnection: () => socket }, (message) => {
-      response = message.on('data', (chunk: Buffer) => chunks.push(chunk))
-    })
-    // `converse` reports socket errors, and a parse error closes the socket.
-    request.on('error', () => {})
-  })
-  if (response === undefined) return null
-  return { status: response.statusCode!, date: response.headers.date, body: Buffer.concat(chunks).toString() }
 }
 
 export interface AdminAccess {
