@@ -1,5 +1,7 @@
 /* Opens a session with the built-in client, or with the native one on request. */
+
 import { isCode, ZkopsError } from '../../support/errors.ts'
+import type { HostPort } from '../../support/host-port.ts'
 import { allowLookupTime } from '../lookup.ts'
 import { RelayError, type Route } from '../transport.ts'
 import { openBuiltin } from './builtin/operations.ts'
@@ -29,21 +31,11 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
   const isRelayed = routes.some((route) => route !== null)
   const clientName = options.client ?? (await chooseClient({ ...options, isRelayed }, 'builtin'))
 
-  // Without a direct endpoint, a relay must start first. If none does, the platform's state is added to the error.
-  if (routes.every((route) => route !== null)) {
-    const { signal } = options
-    await waitForFirstRelay(routes, signal).catch(async (error) => {
-      if (!(error instanceof RelayError)) throw error
-      throw error.explainedBy(await options.routes!.platformState(endpoints[0]!, { execError: error.why, signal }))
-    })
-  }
+  const hasOnlyRelays = routes.every((route) => route !== null)
+  if (hasOnlyRelays) await requireRelay(routes, endpoints[0]!, options)
   options.signal?.throwIfAborted()
 
-  let open = openBuiltin
-  if (clientName === 'native') {
-    const { openNative } = await import('./native/session.ts')
-    open = openNative
-  }
+  const open = clientName === 'native' ? (await import('./native/session.ts')).openNative : openBuiltin
   const { routeLog = new RouteLog() } = options
   try {
     const { session, close } = await open({ ...options, connect, routeLog })
@@ -54,6 +46,20 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
     }
   } catch (error) {
     throw isRelayed ? await routeLog.explain(error) : error
+  }
+}
+
+/** If no relay starts, the error includes the state of the first endpoint's pod or container. */
+async function requireRelay(
+  relays: readonly Route[],
+  firstEndpoint: HostPort,
+  { routes, signal }: SessionOptions,
+): Promise<void> {
+  try {
+    await waitForFirstRelay(relays, signal)
+  } catch (error) {
+    if (!(error instanceof RelayError)) throw error
+    throw error.explainedBy(await routes!.platformState(firstEndpoint, { execError: error.why, signal }))
   }
 }
 

@@ -1,4 +1,5 @@
 /* A session across connections, as in ClientCnxn: heartbeats, reconnection with login and watches, expiry and closing. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { replyHeader, XID } from '../../../formats/wire/frames.ts'
 import { type Handshake, NEW_SESSION } from '../../../formats/wire/handshake.ts'
@@ -8,17 +9,15 @@ import { withTimeout } from '../../../support/with-timeout.ts'
 import { isTransient } from '../errors.ts'
 import type { Address } from '../resolve.ts'
 import type { Connection } from './connection.ts'
+import { addressesFor, backoffMs, dialNew } from './dial.ts'
 import {
   abandonSession,
-  addressesFor,
-  backoffMs,
   CLOSE_FRAME,
   CLOSE_XID,
   type DialOptions,
-  dialNew,
   type GrantedSession,
   performHandshake,
-} from './dial.ts'
+} from './handshake.ts'
 import { startHeartbeat } from './heartbeat.ts'
 import { logIn, sendExclusive } from './login.ts'
 import { RequestQueue } from './queue.ts'
@@ -121,7 +120,7 @@ export class Client {
     attachedConnections.add(connection)
     connection.onEvent = (event) => this.watches.fire(event)
     connection.listener = {
-      reply: (frame) => this.#reply(frame),
+      reply: (frame) => this.#handleReply(frame),
       received: (bytes) => this.queue.received(bytes),
       drained: () => this.queue.flushSoon(),
       closed: (error) => {
@@ -150,7 +149,7 @@ export class Client {
     return this.#lastZxid
   }
 
-  #reply(frame: Buffer): void {
+  #handleReply(frame: Buffer): void {
     const header = replyHeader(frame)
     const { xid, zxid, error } = header
     if (xid === CLOSE_XID) return this.#onClosed()
@@ -219,34 +218,39 @@ export class Client {
 
   /** Returns undefined if the next server should be tried. Throws if the session cannot continue. */
   async #resume(address: Address, round: number): Promise<GrantedSession | undefined> {
-    const { timeoutMs } = this.granted
-    // A read-only server may be stale, so the first round accepts one only if the session was already on one.
-    const readOnly = this.#options.readOnly === true && (round > 0 || this.granted.readOnly)
-    const request = {
-      ...(this.#isResumable ? this.granted : NEW_SESSION),
-      timeoutMs,
-      readOnly,
-      lastZxid: this.#lastZxid,
-    }
+    const request = this.#resumeRequest(round)
+    const { timeoutMs } = request
     const attempt = new AbortController()
     // The servers share the timeout, so that one that hangs leaves time for the others.
     const attemptMs = Math.max(MIN_ATTEMPT_MS, Math.min(timeoutMs, this.#options.timeoutMs) / this.#addresses.length)
     const timer = setTimeout(() => attempt.abort(), attemptMs)
     const { signal } = this.#sessionEnd
     const handshake = await performHandshake(address, request, this.#options, AbortSignal.any([signal, attempt.signal]))
-      .catch((error) => {
-        if (!isKind(error, 'server')) throw error
-        const expired = isCode(error, 'server.session-expired')
-        // Only a client that does not write may continue with a new session.
-        if (expired && !this.#options.readOnly) throw error
-        if (expired) this.#isResumable = false
-      })
+      .catch((error) => this.#handleFailedHandshake(error))
       .finally(() => clearTimeout(timer))
-    return handshake !== undefined && (await this.#prepare(handshake.connection)) ? handshake : undefined
+    if (handshake === undefined) return undefined
+    return (await this.#restoreLoginAndWatches(handshake.connection)) ? handshake : undefined
   }
 
-  /** Logs in and registers the watches. Returns false if the connection failed in the meantime. */
-  async #prepare(connection: Connection): Promise<boolean> {
+  #resumeRequest(round: number): Handshake & { readonly lastZxid: bigint } {
+    const { timeoutMs } = this.granted
+    // A read-only server may be stale, so the first round accepts one only if the session was already on one.
+    const readOnly = this.#options.readOnly === true && (round > 0 || this.granted.readOnly)
+    const session = this.#isResumable ? this.granted : NEW_SESSION
+    return { ...session, timeoutMs, readOnly, lastZxid: this.#lastZxid }
+  }
+
+  /** Rethrows the error unless another server may be tried. */
+  #handleFailedHandshake(error: unknown): undefined {
+    if (!isKind(error, 'server')) throw error
+    if (!isCode(error, 'server.session-expired')) return
+    // Only a client that does not write may continue with a new session.
+    if (!this.#options.readOnly) throw error
+    this.#isResumable = false
+  }
+
+  /** Returns false if the connection failed in the meantime. */
+  async #restoreLoginAndWatches(connection: Connection): Promise<boolean> {
     const { signal } = this.#sessionEnd
     const close = (): void => abandonSession(connection, 'the session was closed')
     let timer: NodeJS.Timeout | undefined

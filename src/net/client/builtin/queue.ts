@@ -12,28 +12,17 @@ import { juteReader } from '../../../formats/jute/reader.ts'
 import { REPLY_HEADER_BYTES, type ReplyHeader, requestFrame } from '../../../formats/wire/frames.ts'
 import { isOptional, isWrite, type Request } from '../../../formats/wire/requests.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
-import {
-  BAD_ARGUMENTS,
-  BatchRefused,
-  failedTo,
-  noAnswer,
-  outcomeUnknown,
-  serverError,
-  stillThrottled,
-} from '../errors.ts'
+import { BatchRefused, failedTo, noAnswer, outcomeUnknown, serverError, stillThrottled } from '../errors.ts'
 import type { SessionOptions } from '../types.ts'
 import type { Call, Submission } from './call.ts'
+import { isSilentlyRejected, mayResend, settle } from './call-outcome.ts'
 import type { Connection } from './connection.ts'
-import { CLOSE_XID } from './dial.ts'
+import { CLOSE_XID } from './handshake.ts'
 import { Window } from './window.ts'
 
 const WRITE_BYTES = 64 << 10
 /** Receiving this many bytes of a large reply counts as progress for the timeout. */
 const PROGRESS_BYTES = 16 << 10
-/** A read that is at the head of the queue during this many disconnects is probably their cause. */
-const MAX_LOSSES = 4
-/** A batch or an optional request has a fallback, so it is retried less often. */
-const MAX_LOSSES_WITH_FALLBACK = 2
 /** A timer that is this late shows that the process was blocked or suspended. */
 const PAUSE_MS = 1000
 const UNIMPLEMENTED = -6
@@ -130,15 +119,13 @@ export class RequestQueue {
     this.flushSoon()
     if (error === THROTTLED) return this.#handleThrottled(call)
     this.#window.served()
-    if (!call.expired) call.onReply?.(error)
-    if (error === 0) {
-      call.resolve(value)
-    } else if (error === BAD_ARGUMENTS && call.batch) {
-      call.reject(new BatchRefused(serverError(error, call.what, call.path)))
-    } else {
-      call.reject(serverError(error, call.what, call.path))
-    }
-    // A request that is disabled by configuration gets the same error, but with a zxid, and the connection stays open.
+    settle(call, error, value)
+    this.#recordSupport(request, error, zxid)
+  }
+
+  /** Learns from a reply whether the server knows this type of request. If it does not, the connection is ended. */
+  #recordSupport(request: Request<unknown>, error: number, zxid: bigint): void {
+    // A request that is disabled by configuration is UNIMPLEMENTED too, but with a zxid, and the connection stays open.
     if (error === UNIMPLEMENTED && zxid < 0n) {
       this.#unsupportedTypes.add(request.type)
       // Records that this request caused the disconnect.
@@ -167,22 +154,31 @@ export class RequestQueue {
     const isOutcomeUnknown = sentCalls.some(({ request }) => isWrite(request))
     // A server replies in order, so only the oldest unanswered request is suspected of causing the disconnect.
     const [oldestCall] = sentCalls
-    const isConnectionLoss = isCode(error, 'server.connection-loss')
     if (oldestCall !== undefined) oldestCall.losses++
-    const losses = oldestCall?.losses ?? 0
+    const isUnconfirmedType = this.#isProbingNewType(oldestCall)
 
+    let exhaustedCall: Call | undefined
+    if (oldestCall !== undefined) {
+      const isUnsupported = isUnconfirmedType && !isOutcomeUnknown && isSilentlyRejected(oldestCall, error)
+      // An unsupported request is queued again, so that `#sendSome` rejects it as unimplemented.
+      if (isUnsupported) this.#unsupportedTypes.add(oldestCall.request.type)
+      else if (!mayResend(oldestCall, error)) exhaustedCall = oldestCall
+    }
+
+    this.#resetAfterLoss(error)
+    this.#requeueSent(sentCalls, exhaustedCall, error)
+    this.#requeueWaiting(waitingCalls, isOutcomeUnknown, error)
+    return isUnconfirmedType || isCode(error, 'server.reply-too-large')
+  }
+
+  /** Whether the last request was a probe for a type that no server has supported yet. */
+  #isProbingNewType(oldestCall: Call | undefined): boolean {
+    if (!this.#isProbing) return false
     // A probe is no longer among the sent calls if `answer` has already rejected it as unimplemented.
-    const isUnconfirmedType =
-      this.#isProbing && (oldestCall === undefined || !this.#everSupportedTypes.has(oldestCall.request.type))
-    // ClickHouse Keeper closes the connection without a reply if it does not know a request.
-    const isUnsupported =
-      isUnconfirmedType && isConnectionLoss && losses >= MAX_LOSSES_WITH_FALLBACK && !isOutcomeUnknown
-    if (isUnsupported) this.#unsupportedTypes.add(oldestCall!.request.type)
-    // The oldest read fails after too many lost connections, and at once after any other error, such as an oversized
-    // reply. An unsupported one is queued again, so that `#sendSome` rejects it as unimplemented.
-    const maxLosses = oldestCall?.batch ? MAX_LOSSES_WITH_FALLBACK : MAX_LOSSES
-    const isExhausted = !isUnsupported && (!isConnectionLoss || losses >= maxLosses)
+    return oldestCall === undefined || !this.#everSupportedTypes.has(oldestCall.request.type)
+  }
 
+  #resetAfterLoss(error: ZkopsError): void {
     this.#connection = undefined
     this.#lastLoss = error
     this.#isProbing = false
@@ -190,10 +186,6 @@ export class RequestQueue {
     this.#sentCalls.clear()
     this.#waitingCalls = []
     this.#nextIndex = 0
-
-    this.#requeueSent(sentCalls, isExhausted ? oldestCall : undefined, error)
-    this.#requeueWaiting(waitingCalls, isOutcomeUnknown, error)
-    return isUnconfirmedType || isCode(error, 'server.reply-too-large')
   }
 
   /** Reads are sent again, except for `exhausted`, which has probably caused the disconnects. */

@@ -6,6 +6,7 @@ import { openBuiltin } from '../builtin/operations.ts'
 import type { OpenSession, Session, SessionOptions } from '../types.ts'
 
 type Side = 'native' | 'builtin'
+type Sync = () => Promise<unknown>
 
 export interface Companion {
   /** Runs a request of the native session. */
@@ -16,34 +17,60 @@ export interface Companion {
   close(): Promise<void>
 }
 
-/** The two sessions may use different servers, so each waits for the other's writes and syncs before it continues. */
-export function companionOf(options: SessionOptions, syncNative: () => Promise<unknown>): Companion {
-  let opening: Promise<OpenSession> | undefined
-  let synced: Promise<Session> | undefined
-  const open = (): Promise<Session> => {
-    opening ??= openBuiltin({ ...options, onConnection: () => {} })
-    synced ??= opening.then(({ session }) => session.sync('/').then(() => session))
-    return synced
-  }
-  const sync = { native: syncNative, builtin: async () => (await open()).sync('/') }
-  const ready: Record<Side, Promise<unknown>> = { native: Promise.resolve(), builtin: Promise.resolve() }
-  let unsyncedWrite: { readonly side: Side; readonly write: Promise<unknown> } | undefined
-  const run = <T>(side: Side, kind: 'read' | 'write', request: () => Promise<T>): Promise<T> => {
-    if (unsyncedWrite !== undefined && unsyncedWrite.side !== side) {
-      // If the sync fails, the request that follows reports why.
-      ready[side] = unsyncedWrite.write.then(sync[side]).catch(() => {})
-      unsyncedWrite = undefined
-    }
-    const result = ready[side].then(request)
-    if (kind === 'write') unsyncedWrite = { side, write: result.catch(() => {}) }
-    return result
-  }
+export function companionOf(options: SessionOptions, syncNative: Sync): Companion {
+  const builtin = lazySession(options)
+  const order = new RequestOrder({ native: syncNative, builtin: async () => (await builtin.open()).sync('/') })
   return {
-    native: (kind, request) => run('native', kind, request),
-    builtin: (kind, request) => run('builtin', kind, async () => request(await open())),
-    synced() {
-      unsyncedWrite ??= { side: 'native', write: Promise.resolve() }
+    native: (kind, request) => order.run('native', kind, request),
+    builtin: (kind, request) => order.run('builtin', kind, async () => request(await builtin.open())),
+    synced: () => order.recordNativeSync(),
+    close: builtin.close,
+  }
+}
+
+/** A session of the built-in client that connects and syncs on the first call of `open`. */
+function lazySession(options: SessionOptions): { open(): Promise<Session>; close(): Promise<void> } {
+  let opening: Promise<OpenSession> | undefined
+  let syncedSession: Promise<Session> | undefined
+  return {
+    open() {
+      opening ??= openBuiltin({ ...options, onConnection: () => {} })
+      syncedSession ??= opening.then(({ session }) => session.sync('/').then(() => session))
+      return syncedSession
     },
     close: async () => opening?.then(({ close }) => close()).catch(() => {}),
+  }
+}
+
+/** The two sessions may use different servers, so each waits for the other's writes and syncs before it continues. */
+class RequestOrder {
+  readonly #sync: Record<Side, Sync>
+  /** Resolves when that side has caught up with the other. */
+  readonly #caughtUp: Record<Side, Promise<unknown>> = { native: Promise.resolve(), builtin: Promise.resolve() }
+  /** The last write, until the other side has scheduled a sync after it. */
+  #unsyncedWrite: { readonly side: Side; readonly settled: Promise<unknown> } | undefined
+
+  constructor(sync: Record<Side, Sync>) {
+    this.#sync = sync
+  }
+
+  run<T>(side: Side, kind: 'read' | 'write', request: () => Promise<T>): Promise<T> {
+    this.#scheduleCatchUp(side)
+    const result = this.#caughtUp[side].then(request)
+    if (kind === 'write') this.#unsyncedWrite = { side, settled: result.catch(() => {}) }
+    return result
+  }
+
+  /** A sync can put the native session ahead of the other, so it counts as a completed write. */
+  recordNativeSync(): void {
+    this.#unsyncedWrite ??= { side: 'native', settled: Promise.resolve() }
+  }
+
+  #scheduleCatchUp(side: Side): void {
+    const write = this.#unsyncedWrite
+    if (write === undefined || write.side === side) return
+    // If the sync fails, the request that follows reports why.
+    this.#caughtUp[side] = write.settled.then(this.#sync[side]).catch(() => {})
+    this.#unsyncedWrite = undefined
   }
 }

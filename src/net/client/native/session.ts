@@ -8,18 +8,17 @@
  * - Every watcher is a separate function. A shared one ends the process.
  */
 
-import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises'
+import { setImmediate as turn } from 'node:timers/promises'
 import { ZkopsError } from '../../../support/errors.ts'
-import type { HostPort } from '../../../support/host-port.ts'
-import { onAbort } from '../../../support/on-abort.ts'
-import { missingTls, noSession, refused } from '../connect-errors.ts'
-import { errorCodeOf, noAnswer, serverError } from '../errors.ts'
-import { parseEndpoints, probeConnectFailure, resolveEndpoints } from '../resolve.ts'
+import { errorCodeOf } from '../errors.ts'
+import { parseEndpoints, resolveEndpoints } from '../resolve.ts'
 import { DEFAULT_SESSION_TIMEOUT_MS } from '../settings.ts'
 import type { OpenSession, SessionOptions } from '../types.ts'
 import { companionOf } from './companion.ts'
+import { connectNative } from './connect.ts'
 import { loadNativeClient, type NativeClient } from './load.ts'
 import { operationsOf, type Run } from './operations.ts'
+import { createRunner } from './runner.ts'
 
 /**
  * After a failed login, the addon closes the session with a state that differs from the server's error code, so the
@@ -46,7 +45,7 @@ export async function openNative(options: SessionOptions): Promise<OpenSession> 
   })
 
   const sessionLoss = waitForSessionLoss(client, options)
-  const { run, end: removeAbortListener } = createRunner(client, sessionLoss, options)
+  const { run, removeAbortListener } = createRunner(client, sessionLoss, options)
   const companion = companionOf(options, () => run('sync', '/', (native) => native.sync('/')))
   const close = async (): Promise<void> => {
     removeAbortListener()
@@ -56,10 +55,8 @@ export async function openNative(options: SessionOptions): Promise<OpenSession> 
     client.close()
   }
 
-  const controller = new AbortController()
   try {
-    const failure = Promise.race([sessionLoss, detectRefusal(addresses, options, controller.signal)])
-    await waitUntilConnected(client, failure, options, controller.signal).finally(() => controller.abort())
+    await connectNative(client, addresses, sessionLoss, options)
     if (options.auth != null) await authenticate(run, options.auth)
     reportConnectionChanges(client, options)
     return { session: operationsOf({ client, run, lost: sessionLoss, companion }), close }
@@ -81,27 +78,6 @@ function reportConnectionChanges(client: NativeClient, { connect, onConnection }
   })
 }
 
-/** A server logs a warning for each connection that sends nothing, so ports are probed only after this delay. */
-const PROBE_AFTER_MS = 250
-
-/** Resolves with an error if no address accepts connections, or TLS is required. The addon would retry indefinitely. */
-async function detectRefusal(
-  addresses: readonly HostPort[],
-  { connect, timeoutMs }: SessionOptions,
-  signal: AbortSignal,
-): Promise<ZkopsError> {
-  const why = await sleep(PROBE_AFTER_MS, undefined, { signal }).then(
-    () => probeConnectFailure(addresses, timeoutMs),
-    () => undefined,
-  )
-  if (why !== undefined) return refused(connect, why)
-
-  const tlsError = await missingTls(addresses, { timeoutMs, routes: null }, signal).catch(() => null)
-  if (tlsError !== null) return tlsError
-  // Without a refusal this never settles, so that the connection or its timeout wins the race.
-  return new Promise(() => {})
-}
-
 /** Resolves with the cause if the session ends without being closed by the caller. */
 function waitForSessionLoss(client: NativeClient, { connect }: SessionOptions): Promise<ZkopsError> {
   return new Promise((resolve) => {
@@ -114,60 +90,6 @@ function waitForSessionLoss(client: NativeClient, { connect }: SessionOptions): 
       resolve(new ZkopsError(errorCode, `${connect} ${description} (code ${code})`))
     })
   })
-}
-
-/** Starts connecting, and throws if `failure` or the timeout comes first. `attemptEnded` cancels the timer. */
-async function waitUntilConnected(
-  client: NativeClient,
-  failure: Promise<ZkopsError>,
-  options: SessionOptions,
-  attemptEnded: AbortSignal,
-): Promise<void> {
-  const { connect, timeoutMs, signal = attemptEnded } = options
-  const connected = new Promise<void>((resolve) => client.on('connect', () => resolve()))
-  client.init({})
-  if (client.state === 0) throw new ZkopsError('server.unresolvable', `cannot connect to ${connect}`)
-  const timeout = sleep(timeoutMs, undefined, { signal: AbortSignal.any([attemptEnded, signal]) })
-  const error = await Promise.race([connected, failure, timeout.then(() => noSession(options))])
-  if (error !== undefined) throw error
-}
-
-/** Creates `run`, which gives each operation a deadline. A lost session or an abort rejects all pending operations. */
-function createRunner(client: NativeClient, sessionLoss: Promise<ZkopsError>, options: SessionOptions) {
-  const { timeoutMs, signal } = options
-  const pendingOperations = new Set<(error: unknown) => void>()
-  /** Set once the session is unusable. Later operations are rejected with its error. */
-  let termination: { readonly error: unknown } | undefined
-  const rejectAll = (error: unknown) => {
-    termination ??= { error }
-    for (const rejectOperation of pendingOperations) rejectOperation(error)
-  }
-  const abort = () => rejectAll(signal!.reason)
-  sessionLoss.then(rejectAll)
-  onAbort(signal, abort)
-
-  const run: Run = (what, path, operation) =>
-    new Promise((resolve, reject) => {
-      if (termination !== undefined) return reject(termination.error)
-      const timer = setTimeout(() => rejectOperation(noAnswer(what, path, options)), timeoutMs)
-      const settle = <T>(finish: (outcome: T) => void, outcome: T): void => {
-        clearTimeout(timer)
-        pendingOperations.delete(rejectOperation)
-        finish(outcome)
-      }
-      const rejectOperation = (error: unknown): void => settle(reject, error)
-      pendingOperations.add(rejectOperation)
-      operation(client).then(
-        (value) => settle(resolve, value),
-        (thrown) => {
-          const error = thrown instanceof ZkopsError ? thrown : serverError(thrown, what, path)
-          // The server closes the session after this error, so later operations would report only a lost connection.
-          if (error.code === 'server.session-closed-require-sasl') rejectAll(error)
-          rejectOperation(error)
-        },
-      )
-    })
-  return { run, end: () => signal?.removeEventListener('abort', abort) }
 }
 
 function authenticate(run: Run, { scheme, credentials }: { scheme: string; credentials: string }): Promise<void> {
