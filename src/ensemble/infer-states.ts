@@ -4,10 +4,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { resample } from '../net/observe/ensemble.ts'
 import type { Membership } from '../net/observe/membership.ts'
 import { addressKey, type ObservedMember, type ObserveOptions, sessionTimeoutOf } from '../net/observe/model.ts'
 import { withMissingContainers } from '../net/observe/platform-state.ts'
+import { resample } from '../net/observe/roster.ts'
 import { trySession } from '../net/observe/source.ts'
 import { isServerId } from './examine-members.ts'
 import type { FoundOptions } from './observe-target.ts'

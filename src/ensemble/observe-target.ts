@@ -1,6 +1,5 @@
 /* Resolves the flags of a live command to a target and queries its members. */
 
-import { isSharedLoopback } from '../net/observe/discover.ts'
 import { observeEnsemble } from '../net/observe/ensemble.ts'
 import type { Membership } from '../net/observe/membership.ts'
 import {
@@ -10,6 +9,7 @@ import {
   type ObserveOptions,
   seedAddress,
 } from '../net/observe/model.ts'
+import { isSharedLoopback } from '../net/observe/shared-loopback.ts'
 import { distinctBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import { type Access, accessOf } from './access.ts'

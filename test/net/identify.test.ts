@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { newestMembership } from '../../src/net/observe/identify.ts'
+import { newestMembership } from '../../src/net/observe/choose-membership.ts'
 import { membershipOf } from '../../src/net/observe/membership.ts'
 
 function member(id, listed, version = 0) {

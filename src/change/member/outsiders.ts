@@ -1,7 +1,8 @@
 /* A view in which a member that serves outside the quorum neither leads nor supplies the membership. */
+
 import { overviewOf } from '../../ensemble/overview.ts'
 import { isOutsider } from '../../ensemble/stop/outsiders.ts'
-import { newestMembership } from '../../net/observe/identify.ts'
+import { newestMembership } from '../../net/observe/choose-membership.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { type Observer, type RollView, viewOf } from '../restart/view.ts'
 

@@ -2,13 +2,14 @@
  * A zoo.cfg may list its own server as 0.0.0.0. On any other machine, a connection to that address would reach the wrong
  * host, so the entry is replaced before a command uses it.
  */
+
 import { isAbsolute, join } from 'node:path'
 import { readBytes } from '../../config/files/server-view.ts'
 import { clientAddresses, type Target, type TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { isListening } from '../../net/listening.ts'
-import { withOwnLists } from '../../net/observe/ensemble.ts'
 import { observeMember } from '../../net/observe/member.ts'
+import { withOwnLists } from '../../net/observe/roster.ts'
 import { accessOf } from '../access.ts'
 import { isLocalHost } from '../member-host.ts'
 import { memberAddressesOf, targetName } from '../observe-target.ts'

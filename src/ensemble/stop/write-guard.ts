@@ -2,8 +2,9 @@
  * Opening a session is a transaction, and the first one after a start creates a log. If version-2 was deleted, the
  * server then exits, and its tree is lost. A check must not be the client that causes this.
  */
+
 import { counterOf } from '../../formats/zxid.ts'
-import { hasConfigZnode } from '../../net/observe/identify.ts'
+import { hasConfigZnode } from '../../net/observe/config-reader.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Target } from '../inventory/target.ts'
 

@@ -1,15 +1,13 @@
-/* Finds and queries the members that the membership lists but the user did not name. */
+/* Queries the members that the membership lists but the user did not name. */
 
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import { numberedHost } from '../../config/wildcard-hosts.ts'
-import { groupBy } from '../../support/group.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { warn } from '../../support/warn.ts'
-import { hasConfigZnode, isReadFailure, readConfig } from './identify.ts'
 import { sameHost } from './match-ids.ts'
 import { observeMember } from './member.ts'
-import { type ClientAddress, entryClientAddress, type Membership, serverWithId } from './membership.ts'
+import { entryClientAddress, type Membership, serverWithId } from './membership.ts'
 import {
   addressKey,
   GUESSED_ADMIN_PORT,
@@ -19,96 +17,6 @@ import {
   type ObservedMember,
   type ObserveOptions,
 } from './model.ts'
-
-/**
- * Whether several entries have the same loopback client address, such as 127.0.0.1:2181, which then means another host
- * in each. `all` lists the client address of every member, including this one.
- */
-export function isSharedLoopback({ host, port }: ClientAddress, all: readonly ClientAddress[]): boolean {
-  if (port === null || hostKind(host) !== 'loopback') return false
-  return all.filter((other) => other.host === host && other.port === port).length > 1
-}
-
-/** Switches a member's address to the host in its `server.N` entry, where its AdminServer or TLS port may respond. */
-function atPeerHost(address: MemberAddress, host: string): MemberAddress {
-  const admin = address.admin === null ? null : { host, port: address.admin.port }
-  return { ...address, host, admin, peerHost: undefined, loopbackOnly: true }
-}
-
-/** Assigns each shared address to the server that responds there. If its id is unknown, its entry has no id. */
-export async function resolveSharedLoopback(
-  addresses: readonly MemberAddress[],
-  options: ObserveOptions,
-): Promise<readonly MemberAddress[]> {
-  const groups = groupBy(addresses, (address) => (address.peerHost === undefined ? undefined : addressKey(address)))
-  const resolvedGroups = await Promise.all([...groups.values()].map((group) => resolveGroup(group, options)))
-  return [...addresses.filter(({ peerHost }) => peerHost === undefined), ...resolvedGroups.flat()]
-}
-
-async function resolveGroup(
-  group: readonly MemberAddress[],
-  options: ObserveOptions,
-): Promise<readonly MemberAddress[]> {
-  const { query = observeMember } = options
-  const loopbackAddress: MemberAddress = { ...group[0]!, id: null, role: null, peerHost: undefined }
-  const member = await query(loopbackAddress, options)
-  const id = member.answer?.id ?? (await unreportedId(member, loopbackAddress, options))
-  const owner = group.find((address) => address.id === id)
-  const others = group.filter((address) => address !== owner).map((address) => atPeerHost(address, address.peerHost!))
-  return [{ ...(owner ?? loopbackAddress), peerHost: undefined }, ...others]
-}
-
-/** The id of a server that reports none. It comes from a session, or else from an earlier run. */
-async function unreportedId(
-  member: ObservedMember,
-  address: MemberAddress,
-  options: ObserveOptions,
-): Promise<number | null | undefined> {
-  const config = hasConfigZnode(member) ? await readConfig(member, options) : undefined
-  if (config !== undefined && !isReadFailure(config)) return config.id
-  return options.knownMembers?.[addressKey(address)]?.id
-}
-
-/** Server ids fit in one byte. The limit keeps a bogus membership from causing connections to any number of hosts. */
-const MAX_FOLLOWED = 255
-
-/** The members of the configuration that were not specified. Ports that it omits are guessed from those in `templates`. */
-export function unqueriedMembers(
-  members: readonly ObservedMember[],
-  membership: Membership,
-  unassignedIds: ReadonlySet<number>,
-  templates: readonly MemberAddress[] = members.map(({ address }) => address),
-): readonly MemberAddress[] {
-  const ids = new Set([...members.map(idOf), ...unassignedIds])
-  const queriedKeys = new Set(members.map(({ address }) => `${address.host}:${address.clientPort}`))
-  const ports = new Set(templates.flatMap(({ clientPort }) => clientPort ?? []))
-  const usualPort = ports.size === 1 ? [...ports][0]! : null
-  const usesOnlyTls = templates[0]?.clientPort === null
-  const addresses = [...membership.servers.values()].map(entryClientAddress)
-  return [...membership.servers.values()].slice(0, MAX_FOLLOWED).flatMap((server): MemberAddress[] => {
-    const id = Number(server.id)
-    if (ids.has(id)) return []
-    const { host, port: configuredPort } = entryClientAddress(server)
-    const isUsualPortTaken = queriedKeys.has(`${host}:${usualPort}`)
-    const guess = isUsualPortTaken ? null : usualPort
-    const securePort = usesOnlyTls ? (server.secureClient?.port ?? templates[0]?.securePort ?? null) : null
-    const address: MemberAddress = {
-      id,
-      host,
-      role: server.role,
-      clientPort: configuredPort ?? guess,
-      securePort,
-      guessed: configuredPort === null,
-      quorumPort: server.addresses[0]?.quorumPort,
-      admin: { host, port: GUESSED_ADMIN_PORT },
-    }
-    if (!isSharedLoopback({ host, port: configuredPort }, addresses)) return [address]
-
-    // The plaintext port is bound to another host's loopback interface, so a known TLS port replaces it.
-    const remoteAddress = securePort === null ? address : { ...address, clientPort: null }
-    return [atPeerHost(remoteAddress, server.addresses[0]?.host ?? host)]
-  })
-}
 
 /**
  * If a serving member was reached at an address other than the one in its entry (a mapped port, a load balancer), the
@@ -124,12 +32,7 @@ export async function queryDiscoveredMembers(
   if (memberAddresses.length === 0) return []
   const { servers } = membership
   const { query = observeMember, timeoutMs } = options
-  const servingMember = knownMembers.find(isInQuorum)
-  const line = servingMember === undefined ? undefined : serverWithId(membership, idOf(servingMember))
-  const entryAddress =
-    servingMember === undefined || line === undefined
-      ? null
-      : await configuredAddress(servingMember.address, line, timeoutMs)
+  const entryAddress = await untriedEntryAddress(knownMembers, membership, timeoutMs)
   const [memberAtEntry, ...discoveredMembers] = await Promise.all([
     entryAddress === null ? null : query(entryAddress, options),
     ...memberAddresses.map((address) =>
@@ -186,18 +89,27 @@ async function queryDiscovered(
   if (tls === null || address.clientPort === null || address.securePort === null) return query(address, options)
   const host = secureHostOf(servers.get(BigInt(address.id!))!)
   const isHostShared = [...servers.values()].filter((line) => secureHostOf(line) === host).length > 1
-  const tlsResult = isHostShared ? null : await query({ ...address, host, clientPort: null }, options)
-  // After a TLS attempt, plaintext is tried only if the port was wrong: it is closed, or it is the plaintext port.
-  const isPlainPort = host === address.host && address.securePort === address.clientPort
-  const lacksTlsPort =
-    tlsResult?.answer == null && (isPlainPort || tlsResult?.failures.at(-1)?.code === 'server.refused')
-  if (tlsResult !== null && !lacksTlsPort) return tlsResult
+  if (isHostShared) return queryInPlaintext(address, options)
 
-  const plaintextResult = await query(address, options)
-  if (plaintextResult.answer?.via === '4lw') {
+  const tlsResult = await query({ ...address, host, clientPort: null }, options)
+  if (tlsResult.answer !== null) return tlsResult
+
+  // After a TLS attempt, plaintext is tried only if the port was wrong.
+  const isPlainPort = host === address.host && address.securePort === address.clientPort
+  const isClosedPort = tlsResult.failures.at(-1)?.code === 'server.refused'
+  if (!isPlainPort && !isClosedPort) return tlsResult
+  const plaintextResult = await queryInPlaintext(address, options)
+  return plaintextResult.answer === null ? tlsResult : plaintextResult
+}
+
+/** Warns if the plaintext port responds, because the user has asked for TLS. */
+async function queryInPlaintext(address: MemberAddress, options: ObserveOptions): Promise<ObservedMember> {
+  const { query = observeMember } = options
+  const member = await query(address, options)
+  if (member.answer?.via === '4lw') {
     warn(`server ${address.id} was queried in plaintext, because its TLS port is unknown. List that port in --connect.`)
   }
-  return plaintextResult.answer === null ? (tlsResult ?? plaintextResult) : plaintextResult
+  return member
 }
 
 /** A plaintext port that is bound to loopback does not imply that the TLS port is. */
@@ -206,12 +118,18 @@ function secureHostOf(line: ServerLine): string {
   return hostKind(host) === 'loopback' ? (line.addresses[0]?.host ?? host) : host
 }
 
-/** The client address in the member's entry. Null if that is the address at which it was reached. */
-async function configuredAddress(
-  address: MemberAddress,
-  line: ServerLine,
+/** The client address in the entry of the first serving member. Null if that member was reached there. */
+async function untriedEntryAddress(
+  members: readonly ObservedMember[],
+  membership: Membership,
   timeoutMs: number,
 ): Promise<MemberAddress | null> {
+  const servingMember = members.find(isInQuorum)
+  if (servingMember === undefined) return null
+  const line = serverWithId(membership, idOf(servingMember))
+  if (line === undefined) return null
+
+  const { address } = servingMember
   const { host, port } = entryClientAddress(line)
   // A wildcard is a bind address, so it does not show how the other members are reached.
   if (hostKind(host) === 'wildcard') return null

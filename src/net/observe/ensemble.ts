@@ -13,16 +13,16 @@
  */
 
 import { allowLookupTime } from '../lookup.ts'
-import { findAliases, queryAtOwnAddresses, withoutWildcardAlias } from './aliases.ts'
-import { queryDiscoveredMembers, resolveSharedLoopback, unqueriedMembers, withVerifiedId } from './discover.ts'
-import { hasConfigZnode, type Identified, identify, isReadFailure, newestMembership, readConfig } from './identify.ts'
+import { newestMembership } from './choose-membership.ts'
+import { withVerifiedId } from './discover.ts'
 import { refuseKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
 import type { Membership } from './membership.ts'
 import { addressKey, idOf, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
 import { withNonServingLeader } from './non-serving-leader.ts'
-import { identifySeeds, querySeeds } from './seeds.ts'
-import { listDifferences, listGroups } from './server-lists.ts'
+import { rosterFromListed, rosterFromSeeds } from './roster.ts'
+import { querySeeds } from './seeds.ts'
+import { resolveSharedLoopback } from './shared-loopback.ts'
 
 export interface ObservedEnsemble {
   readonly at: Date
@@ -54,43 +54,14 @@ export async function observeEnsemble(
     return { ...timing(), members: queriedMembers, membership: newestMembership(queriedMembers), writeHazard }
   }
 
-  const identified = areSeeds
-    ? await identifySeeds(queriedMembers, options)
-    : await identify(queriedMembers, { discover }, options)
-  const roster = await completeRoster(identified, areSeeds ? addresses : undefined, options)
+  const roster = areSeeds
+    ? await rosterFromSeeds(addresses, queriedMembers, options)
+    : await rosterFromListed(queriedMembers, options)
   options.signal?.throwIfAborted()
 
   const sortedMembers = roster.members.map((member) => withStoredIdentity(member, options.knownMembers)).sort(byId)
   const members = await withNonServingLeader(sortedMembers, roster.membership, options)
   return { ...timing(), members, membership: roster.membership }
-}
-
-type Roster = Pick<ObservedEnsemble, 'members' | 'membership'>
-
-/** Performs steps 3 and 4. `seeds` is undefined unless the addresses are those of a connect string. */
-async function completeRoster(
-  identified: Identified,
-  seeds: readonly MemberAddress[] | undefined,
-  options: ObserveOptions,
-): Promise<Roster> {
-  const { membership, unassignedIds } = identified
-  const aliases =
-    seeds !== undefined && membership !== null ? await findAliases(identified.known, membership, options) : []
-  const { specifiedMembers, discoveredMembers } = await queryRemaining(identified, aliases, options)
-  let members = [...specifiedMembers, ...discoveredMembers]
-  // A list without a version, or with version 0, comes from one server's zoo.cfg, and the others may disagree.
-  const isStatic = membership !== null && !membership.version
-  if (!isStatic) return { members, membership }
-
-  if (options.ownLists) members = await withOwnLists(members, options)
-  const roster = await rediscoverFromCommonList(
-    members,
-    specifiedMembers.length,
-    { membership, unassignedIds },
-    options,
-  )
-  if (seeds?.length !== 1) return roster
-  return { ...roster, members: await withoutWildcardAlias(roster.members, seeds[0]!, membership, options) }
 }
 
 function byId(a: ObservedMember, b: ObservedMember): number {
@@ -107,78 +78,6 @@ async function queryListed(
     resolvedAddresses.map(async (address) => {
       const member = await query(address, options)
       return address.guessed || address.loopbackOnly ? withVerifiedId(member) : member
-    }),
-  )
-}
-
-/** Queries the members that only the membership lists. The specified members are returned without the aliases. */
-async function queryRemaining(
-  identified: Identified,
-  aliases: readonly ObservedMember[],
-  options: ObserveOptions,
-): Promise<Record<'specifiedMembers' | 'discoveredMembers', readonly ObservedMember[]>> {
-  const { membership, unassignedIds } = identified
-  const directMembers = identified.known.filter((member) => !aliases.includes(member))
-  if (membership === null) return { specifiedMembers: directMembers, discoveredMembers: [] }
-
-  const missingAddresses = options.discover === false ? [] : unqueriedMembers(directMembers, membership, unassignedIds)
-  // Opening and closing a session advances the zxid, so earlier samples would appear to lag.
-  const areSamplesStale = options.thorough === true && membership.from === 'config-znode' && missingAddresses.length > 0
-  const [specifiedMembers, discoveredMembers] = await Promise.all([
-    areSamplesStale ? resample(directMembers, options) : directMembers,
-    aliases.length > 0
-      ? queryAtOwnAddresses(aliases, { known: directMembers, membership, unassignedIds }, options)
-      : queryDiscoveredMembers(missingAddresses, directMembers, membership, options),
-  ])
-  return { specifiedMembers, discoveredMembers }
-}
-
-/** Fills in a missing server list from the member's own /zookeeper/config, which mirrors that list. */
-export function withOwnLists(members: readonly ObservedMember[], options: ObserveOptions): Promise<ObservedMember[]> {
-  return Promise.all(
-    members.map(async (member) => {
-      const { answer, failures } = member
-      const hasSessionFailed = failures.some(({ source }) => source === 'client')
-      if (answer?.membership !== null || !hasConfigZnode(member) || hasSessionFailed) return member
-      const configRead = await readConfig(member, options)
-      return isReadFailure(configRead)
-        ? member
-        : { ...member, answer: { ...answer, membership: configRead.membership } }
-    }),
-  )
-}
-
-/** Repeats the discovery if it used an uncommon list. The first `specifiedCount` members were specified by the user. */
-async function rediscoverFromCommonList(
-  members: readonly ObservedMember[],
-  specifiedCount: number,
-  { membership, unassignedIds }: { readonly membership: Membership; readonly unassignedIds: ReadonlySet<number> },
-  options: ObserveOptions,
-): Promise<Roster> {
-  const commonList = listGroups(members)[0]?.list
-  if (commonList === undefined || listDifferences(membership, commonList).length === 0) return { members, membership }
-  // A discovered member is dropped if it does not respond and the common list does not have it.
-  const keptMembers = members.filter(
-    (member, i) => i < specifiedCount || member.answer !== null || commonList.servers.has(BigInt(idOf(member)!)),
-  )
-  const missingAddresses = options.discover === false ? [] : unqueriedMembers(keptMembers, commonList, unassignedIds)
-  return {
-    members: [...keptMembers, ...(await queryDiscoveredMembers(missingAddresses, keptMembers, commonList, options))],
-    membership: commonList,
-  }
-}
-
-/** Queries the responding members again. Earlier session failures are kept. */
-export function resample(members: readonly ObservedMember[], options: ObserveOptions): Promise<ObservedMember[]> {
-  const { query = observeMember } = options
-  return Promise.all(
-    members.map(async (member) => {
-      const { address, answer, failures } = member
-      if (answer === null || answer.via === 'client') return member
-      // The state of a leader that answers no command can only be inferred from its followers.
-      if (answer.via === '4lw' && answer.refusesClients) return member
-      const requeried = await query(answer.via === 'admin' ? address : { ...address, admin: null }, options)
-      return { address, answer: requeried.answer, failures: [...failures, ...requeried.failures] }
     }),
   )
 }

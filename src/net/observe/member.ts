@@ -6,14 +6,14 @@
  */
 
 import { isCode, type ZkopsError } from '../../support/errors.ts'
-import { SLOW_ADMIN_ADVICE } from '../../support/setup-gaps.ts'
 import type { Route } from '../transport.ts'
 import { fromAdmin } from './from-admin.ts'
 import { EmptyReply, fromFourLetter } from './from-four-letter.ts'
-import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
-import { nothingReported, ownData } from './model.ts'
+import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Source } from './model.ts'
+import { nothingReported } from './model.ts'
 import { withPlatformState } from './platform-state.ts'
 import { failureOf, type SourceContext, type SourceQuery } from './source.ts'
+import { type FailureBySource, memberFromSources } from './source-outcome.ts'
 
 export async function observeMember(address: MemberAddress, options: ObserveOptions): Promise<ObservedMember> {
   const route = await routeTo(address, options)
@@ -71,7 +71,7 @@ async function querySources(
     },
   }
 
-  const failureBySource: Partial<Record<Source, SourceFailure>> = {}
+  const failureBySource: FailureBySource = {}
   const queryRecordingFailure = (source: Source, querySource: SourceQuery): Promise<MemberResponse> =>
     querySource(context).catch((error) => {
       failureBySource[source] = failureOf(source, error)
@@ -86,46 +86,7 @@ async function querySources(
   const answer = await Promise.any([adminResponse, fallbackResponse]).catch(() => null)
   clearTimeout(fallbackTimer)
   controller.abort()
-
-  // The service on the default AdminServer port is seldom the cause, so the client port's failure comes last.
-  const failures = [failureBySource.admin, failureBySource['4lw']].filter((failure) => failure !== undefined)
-  if (answer === null) return { address, answer, failures }
-  const isAdminLate = answer.via !== 'admin' && address.admin !== null && failureBySource.admin === undefined
-  return {
-    address,
-    answer: isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, failureBySource.admin),
-    failures,
-  }
-}
-
-/** Attributes data that the whitelist blocks to the AdminServer, which had not responded in time to supply it. */
-function withLateAdmin(answer: MemberResponse): MemberResponse {
-  const missingData = answer.missingData.map((missing) => {
-    if (!missing.setting.startsWith('4lw.')) return missing
-    const why = `the AdminServer did not answer within a third of the timeout, and ${missing.why}`
-    return { ...missing, why, remedy: SLOW_ADMIN_ADVICE }
-  })
-  return { ...answer, missingData, isAdminLate: true }
-}
-
-/** Reports an AdminServer that is up but rejects the TLS settings or the login. */
-function withAdminProblem(answer: MemberResponse, failure: SourceFailure | undefined): MemberResponse {
-  const remedy = ADMIN_REMEDIES[failure?.code ?? '']
-  if (failure === undefined || remedy === undefined) return answer
-  const missingData = {
-    ...ownData((its) => `the data of ${its} AdminServer`),
-    why: failure.message,
-    setting: 'admin in zkops.yaml',
-    remedy,
-  }
-  return { ...answer, missingData: [...answer.missingData, missingData] }
-}
-
-/** Keyed by the error code of the AdminServer's failure. */
-const ADMIN_REMEDIES: Readonly<Record<string, string>> = {
-  'server.tls':
-    'For an AdminServer with HTTPS, pass its CA certificate with --admin-tls-ca, or set admin.tls in zkops.yaml. For one with HTTP, remove those settings.',
-  'server.auth-failed': 'Pass --admin-auth-user and --admin-password-file, or set admin.auth in zkops.yaml.',
+  return memberFromSources(address, answer, failureBySource)
 }
 
 /** Tries a session only if the server responds but allows no command. A closed port would refuse a session too. */

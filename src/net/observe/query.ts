@@ -93,14 +93,24 @@ export async function queryMember(
   const fallbackContext: QueryContext = { tls, admin, routes, signal, deadline }
   const firstContext: QueryContext = { ...fallbackContext, deadline: deadline - timeoutMs / 3 }
 
-  let portsResult = query.preferFourLetter ? await queryPorts(query, member, firstContext) : undefined
-  if (portsResult?.answer) return portsResult
+  if (query.preferFourLetter) {
+    const portsResult = await queryPorts(query, member, firstContext)
+    if (portsResult.answer !== null) return portsResult
+    const adminResult = await queryAdminServer(query, member, fallbackContext)
+    return isAdminFailure(adminResult) ? withAdminFailure(portsResult, adminResult) : adminResult
+  }
 
-  const adminResult = await queryAdminServer(query, member, query.preferFourLetter ? fallbackContext : firstContext)
-  if (adminResult !== 'late' && adminResult !== 'unavailable') return adminResult
+  const adminResult = await queryAdminServer(query, member, firstContext)
+  if (!isAdminFailure(adminResult)) return adminResult
+  return withAdminFailure(await queryPorts(query, member, fallbackContext), adminResult)
+}
 
-  portsResult ??= await queryPorts(query, member, fallbackContext)
-  if (adminResult === 'unavailable') return portsResult
+type AdminFailure = 'late' | 'unavailable'
+
+const isAdminFailure = (result: QueryResult | AdminFailure): result is AdminFailure => typeof result === 'string'
+
+function withAdminFailure(portsResult: QueryResult, failure: AdminFailure): QueryResult {
+  if (failure === 'unavailable') return portsResult
   return { ...portsResult, unreported: portsResult.unreported.map(withLateAdmin) }
 }
 
@@ -132,7 +142,7 @@ async function queryAdminServer(
   { command }: MemberQuery,
   { address: { admin }, answer }: ObservedMember,
   context: QueryContext,
-): Promise<QueryResult | 'late' | 'unavailable'> {
+): Promise<QueryResult | AdminFailure> {
   if (answer?.isAdminLate) return 'late'
   if (answer?.via !== 'admin' || admin === null) return 'unavailable'
   const options = { ...context, timeoutMs: remainingTimeoutMs(context), maxBytes: MAX_JSON_BYTES }

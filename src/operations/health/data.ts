@@ -2,8 +2,8 @@
 
 import { accessOf } from '../../ensemble/access.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import { resample } from '../../net/observe/ensemble.ts'
 import { isInQuorum, type ObservedMember } from '../../net/observe/model.ts'
+import { resample } from '../../net/observe/roster.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { EqualityVerdict } from '../../tree/verdict/verdict.ts'

@@ -1,8 +1,8 @@
 /* Evidence that is available without reading znodes: counts at one zxid, mismatch counters and digest lists. */
 
 import { memberKey } from '../../ensemble/overview.ts'
-import { resample } from '../../net/observe/ensemble.ts'
 import { isInQuorum, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
+import { resample } from '../../net/observe/roster.ts'
 import { trySession } from '../../net/observe/source.ts'
 import { clock } from '../../support/clock.ts'
 import { judgeData, type MemberEvidence } from '../../tree/verdict/verdict.ts'
