@@ -46,8 +46,8 @@ async function findDefaultInput(selector: Selector, need: Need): Promise<Default
   if (addressText === undefined) return {}
   const address = parseHostAddress(addressText)
   const isImplicit = selector.connect === undefined && !process.env.ZKOPS_CONNECT
-  const { thisHost } = await import('../ensemble/discovery/discover.ts')
-  const server = address.scheme === 'local' ? (await thisHost(selector, address)).server : undefined
+  const { selectThisHost } = await import('../ensemble/discovery/discover.ts')
+  const server = address.scheme === 'local' ? (await selectThisHost(selector, address)).server : undefined
   if (isImplicit && server === undefined) return {}
 
   // Only a survey knows the working directory at which a relative path starts, so such a server is read as a member. An

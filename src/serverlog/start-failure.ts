@@ -24,27 +24,39 @@ export function isStartFailure({ state }: Run, match: Match, isLaunching: boolea
   const isRunning = state !== undefined && state !== 'start' && state !== 'start-failed'
   if (isRunning) {
     // A running member that fails to reload its data exits in the same way as one that fails at startup.
-    return rule.kind === 'start-failed' && (rule.code === 'data.heap' || LOAD_FAILED.test(header.text))
+    return rule.kind === 'start-failed' && (lacksHeapForData(match) || LOAD_FAILED.test(header.text))
   }
-  return abortsStartup(state, match)
+  return abortsStartup(match, { isKnownToBeStarting: state !== undefined })
 }
 
 /** Whether a record is fatal for a run that has not finished starting, or whose state is unknown. */
-function abortsStartup(state: Run['state'], match: Match): boolean {
+function abortsStartup(match: Match, { isKnownToBeStarting }: { readonly isKnownToBeStarting: boolean }): boolean {
   const { rule, header } = match
-  if (rule.kind === 'start-failed') {
-    const isAborted = !header.isStamped || rule.code === 'data.heap' || ABORT.test(header.text)
-    if (isAborted) return true
-  }
+  if (LOAD_FAILED.test(header.text)) return true
   // The main thread of a standalone server keeps running after startup, and can throw an OutOfMemoryError later.
-  if (rule.kind === 'out-of-memory') return state !== undefined || LOAD_FAILED.test(header.text)
-  if (MAIN_THREAD_DIED.test(header.text)) return true
+  if (rule.kind === 'out-of-memory') return isKnownToBeStarting
+  if (isFatalStartError(match) || mainThreadThrew(match)) return true
+  // A failed snapshot write logs "Severe unrecoverable error" both at startup and later.
+  return isKnownToBeStarting && ABORT.test(header.text)
+}
 
-  // A quorum member continues to start without its AdminServer.
-  const isSurvivable = rule.code === 'diagnose.admin-port-in-use'
+function lacksHeapForData({ rule }: Match): boolean {
+  return rule.code === 'data.heap'
+}
+
+function isFatalStartError(match: Match): boolean {
+  const { rule, header } = match
+  if (rule.kind !== 'start-failed') return false
+  // A line without a timestamp has not passed through the logger: it is the last output of the JVM or the launcher.
+  return !header.isStamped || lacksHeapForData(match) || ABORT.test(header.text)
+}
+
+function mainThreadThrew(match: Match): boolean {
+  const { rule, header } = match
+  if (MAIN_THREAD_DIED.test(header.text)) return true
+  // A quorum member logs this trace, and continues to start without its AdminServer.
+  if (rule.code === 'diagnose.admin-port-in-use') return false
   // A trace whose first line was cut off still shows that the main class threw it.
   const isBareTrace = levelOf(header.text) === undefined
-  if (!isSurvivable && isBareTrace && recordLines(match).some((text) => STARTING_FRAME.test(text))) return true
-  // A failed snapshot write logs the same message at startup and later.
-  return LOAD_FAILED.test(header.text) || (state !== undefined && ABORT.test(header.text))
+  return isBareTrace && recordLines(match).some((text) => STARTING_FRAME.test(text))
 }

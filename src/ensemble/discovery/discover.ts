@@ -1,3 +1,8 @@
+/*
+ * Turns a host address, or the lack of one, into a target. The results are cached for the length of a command, so that
+ * its target stays the same while it stops and starts servers.
+ */
+
 import { baseOfConnect, type TargetBase } from '../../config/inventory/build-target.ts'
 import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
 import { DEFAULT_TIMEOUT_MS, type LiveOptions } from '../../config/inventory/target.ts'
@@ -15,18 +20,17 @@ type Options = Pick<LiveOptions, 'sudo' | 'timeoutMs'> & { readonly isThorough?:
 const LOCAL: HostAddress = { scheme: 'local' }
 const PROBE_MS = 1000
 
-/** A command asks once, so that its target stays the same while it stops and starts servers. */
-const hosts = new Map<string, Promise<ThisHost>>()
-const bases = new Map<string, Promise<TargetBase>>()
+const hostCache = new Map<string, Promise<ThisHost>>()
+const baseCache = new Map<string, Promise<TargetBase>>()
 
-async function forget(): Promise<void> {
-  hosts.clear()
-  bases.clear()
+async function clearCaches(): Promise<void> {
+  hostCache.clear()
+  baseCache.clear()
 }
 
-function once<T>(answers: Map<string, T>, address: HostAddress, { sudo }: Options, ask: () => T): T {
-  onShutdown(forget)
-  return getOrInsert(answers, `${hostAddressText(address)} ${sudo === true}`, ask)
+function cached<T>(cache: Map<string, T>, address: HostAddress, { sudo }: Options, ask: () => T): T {
+  onShutdown(clearCaches)
+  return getOrInsert(cache, `${hostAddressText(address)} ${sudo === true}`, ask)
 }
 
 function searchOf({ sudo = false, timeoutMs = DEFAULT_TIMEOUT_MS, isThorough = false }: Options): Search {
@@ -35,11 +39,11 @@ function searchOf({ sudo = false, timeoutMs = DEFAULT_TIMEOUT_MS, isThorough = f
 
 /** Throws `usage` and `server.refused`. */
 export function peekAtThisHost(options: Options, address: HostAddress = LOCAL): Promise<ThisHost> {
-  return once(hosts, address, options, () => askThisHost(address, searchOf(options)))
+  return cached(hostCache, address, options, () => askThisHost(address, searchOf(options)))
 }
 
-/** Like `peekAtThisHost`, for a command that then works on the server. */
-export async function thisHost(options: Options, address: HostAddress = LOCAL): Promise<ThisHost> {
+/** Like `peekAtThisHost`, but also tells the user that the command works on this server. */
+export async function selectThisHost(options: Options, address: HostAddress = LOCAL): Promise<ThisHost> {
   const { server, report } = await peekAtThisHost(options, address)
   if (server !== undefined) {
     reportChosenTarget({
@@ -68,36 +72,44 @@ export async function discover(address: HostAddress, options: Options): Promise<
     return discoverContainers(address, search)
   }
 
-  const { server, report } = await thisHost(options, address)
+  const { server, report } = await selectThisHost(options, address)
   if (server === undefined) throw noServerError(address, report)
   return discoverFromThisHost({ server, report }, address, search)
 }
 
 /** Throws like `discover`. */
 export function baseOfAddress(address: HostAddress, options: Options): Promise<TargetBase> {
-  return once(bases, address, options, async () =>
+  return cached(baseCache, address, options, async () =>
     baseOfDiscovery(await discover(address, options), address, options.sudo === true),
   )
 }
 
 /** The target of a command that names none. Undefined if this host has no server. Throws like `discover`. */
 export async function baseOfThisHost(options: Options): Promise<TargetBase | undefined> {
-  const { server } = await thisHost(options)
-  if (server?.settings !== undefined) return baseOfAddress(LOCAL, options)
-  const port = DEFAULT_PORTS.client
-  const defaultPort = baseOfConnect({ addresses: [{ host: 'localhost', port }], chroot: null })
-  if (server?.process !== undefined) {
-    // Without its zoo.cfg, the default port counts only if the server's user listens there.
-    const { socketTable } = await import('../../datadir/server-process.ts')
-    const sockets = await socketTable()
-    const isOwnPort = sockets?.some((socket) => socket.port === port && socket.uid === server.process!.uid)
-    return isOwnPort ? defaultPort : baseOfAddress(LOCAL, options)
-  }
-  if (server !== undefined) return baseOfAddress(LOCAL, options)
+  const { server } = await selectThisHost(options)
+  if (server === undefined) return baseOfUnknownListener()
 
+  // Without its zoo.cfg, the default port counts only if the server's user listens there.
+  const usesDefaultPort = server.settings === undefined && (await listensOnDefaultPort(server))
+  return usesDefaultPort ? baseOfDefaultPort() : baseOfAddress(LOCAL, options)
+}
+
+async function listensOnDefaultPort({ process: serverProcess }: NonNullable<ThisHost['server']>): Promise<boolean> {
+  if (serverProcess === undefined) return false
+  const { socketTable } = await import('../../datadir/server-process.ts')
+  const sockets = (await socketTable()) ?? []
+  return sockets.some(({ port, uid }) => port === DEFAULT_PORTS.client && uid === serverProcess.uid)
+}
+
+/** On a host that shows no installation, selects whatever listens on the default port. */
+async function baseOfUnknownListener(): Promise<TargetBase | undefined> {
   const { isListening } = await import('../../net/listening.ts')
-  if (!(await isListening('localhost', port, PROBE_MS, null))) return undefined
-  const description = `localhost:${port}, because this host shows no installation`
+  if (!(await isListening('localhost', DEFAULT_PORTS.client, PROBE_MS, null))) return undefined
+  const description = `localhost:${DEFAULT_PORTS.client}, because this host shows no installation`
   reportChosenTarget({ description, isImplicit: true, lacksRoot: false })
-  return defaultPort
+  return baseOfDefaultPort()
+}
+
+function baseOfDefaultPort(): TargetBase {
+  return baseOfConnect({ addresses: [{ host: 'localhost', port: DEFAULT_PORTS.client }], chroot: null })
 }

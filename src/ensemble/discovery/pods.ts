@@ -4,7 +4,7 @@ import type { TargetServer } from '../../config/inventory/target.ts'
 import { objectIn, runWithin } from '../../net/platform/ask.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { nullOnFailure, rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
 import { hostAddressText, type PodAddress } from '../../support/host-address.ts'
 import { warn } from '../../support/warn.ts'
 import { askNamed, askPeer, executorOf } from './ask.ts'
@@ -86,7 +86,7 @@ async function membersFromSiblings(
   search: Search,
 ): Promise<readonly FoundMember[]> {
   // The result is not needed: the call only rethrows an interruption or a programming error.
-  nullOnFailure(failure)
+  rethrowIfUnexpected(failure)
   const podSet = await fetchStatefulSet(wayTo(address.pod, address, search), search)
   if (!podSet?.pods.includes(address.pod)) throw failure
   for (const pod of podSet.pods.filter((sibling) => sibling !== address.pod)) {

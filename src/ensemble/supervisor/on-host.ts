@@ -5,7 +5,7 @@
  */
 
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
-import { isKind, nullOnFailure } from '../../support/errors.ts'
+import { isKind, rethrowIfUnexpected } from '../../support/errors.ts'
 import type { Unit } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { chooseSupervisor } from './choose.ts'
@@ -30,7 +30,7 @@ export async function hostSupervisor(
   } catch (error) {
     if (isKind(error, 'usage')) throw error
     // This rethrows an interruption or a programming error.
-    nullOnFailure(error)
+    rethrowIfUnexpected(error)
     // Written commands may work without exec. If a change does need it, its own checks report the failure.
     const doubt = (error as Error).message
     return {

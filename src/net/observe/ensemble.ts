@@ -3,7 +3,7 @@
  *
  *   1. The specified members are queried in parallel.
  *   2. Their ids and the membership are determined: see identify.ts. The addresses of a connect string only supply the
- *      membership (seeds.ts), and are replaced by the members' own addresses (aliases.ts).
+ *      membership (seeds.ts), and are replaced by the members' own addresses (own-addresses.ts).
  *   3. The remaining members are queried in parallel. If an entry has no client port, that of the other members is
  *      tried, and the server that responds must not report a different id.
  *   4. Static server lists can differ. The most common one is used, whichever member was queried first.

@@ -11,7 +11,7 @@ import { requireReachableAfterStop } from '../../ensemble/survey/container.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { Refusal } from '../../support/change.ts'
-import { nullOnFailure, type ZkopsError } from '../../support/errors.ts'
+import { rethrowIfUnexpected, type ZkopsError } from '../../support/errors.ts'
 import { absentRefusal, contradictionRefusal, onlyCopyRefusal, siteRefusal } from './member-refusals.ts'
 import { type MemberSite, openSite } from './member-site.ts'
 import { restartEnv } from './verify.ts'
@@ -41,7 +41,7 @@ async function openSites(work: ServerWork) {
   const tryOpen = (server: InventoryServer) =>
     openSite(server, work).catch((error) => {
       // This rethrows an error that is not a failure of the member.
-      nullOnFailure(error)
+      rethrowIfUnexpected(error)
       failures.set(server.id, error)
       return undefined
     })

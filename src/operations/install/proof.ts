@@ -16,7 +16,7 @@ import { counterOf } from '../../formats/zxid.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullOnFailure, rethrowIfUnexpected } from '../../support/errors.ts'
 import { LIMITS } from '../../support/plan-phrases.ts'
 import { checkOf } from '../member/verify.ts'
 import { judgeLoaded, type LoadEvidence } from './loaded.ts'
@@ -41,7 +41,7 @@ export interface Installation extends Placement {
 
 function failureAsUnknown(error: Error): Comparison {
   // This rethrows an error that is not a failure of the member.
-  nullOnFailure(error)
+  rethrowIfUnexpected(error)
   return unknown(error.message)
 }
 

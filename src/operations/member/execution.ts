@@ -12,7 +12,7 @@ import type { Election } from '../../ensemble/election.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { leaderCheck, OLDER_DATA } from '../../ensemble/start-order-report.ts'
 import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { rethrowIfUnexpected } from '../../support/errors.ts'
 import { openCopy } from './copy.ts'
 import { type Course, SERVES, type Situation, stoppedChecks } from './course.ts'
 import { replanRefusal } from './course-refusals.ts'
@@ -95,7 +95,7 @@ export class MemberExecution {
       return await verifyMember(request.id, rehearsed, { view, baseline }, env)
     } catch (error) {
       // This call rethrows unexpected errors. An ordinary failure becomes a failed check.
-      nullOnFailure(error)
+      rethrowIfUnexpected(error)
       return [{ check: SERVES, ok: false, detail: (error as Error).message }]
     }
   }

@@ -1,6 +1,7 @@
 /*
- * Runs a change to members that may be pods. A pod that cannot be read is held first, and is released afterwards unless
- * the change has taken over its hold. Whatever is left for the operator is shown as commands.
+ * Runs a change to members that may be pods. To hold a pod is to run `sleep` in place of its server, so that its files
+ * can be read and replaced. A pod that cannot be read is held before the change is planned. The change releases the
+ * pods that it works on, and this module releases the others. Whatever is left for the operator is shown as commands.
  */
 
 import { withRestarts } from '../../change/pods/blockers.ts'
@@ -9,7 +10,7 @@ import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts
 import { holdLines, podNamesOf } from '../../net/platform/pod-hold.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { type Change, type ChangeResult, type Check, type PlanResult, withNotes } from '../../support/change.ts'
-import { isKind, nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { isKind, nullOnFailure, rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { type HoldWork, planFirstHold } from './first-hold.ts'
 import type { JobChange } from './rehearse.ts'
@@ -17,11 +18,14 @@ import { releaseUnchanged } from './release-pods.ts'
 
 type Result = PlanResult | ChangeResult
 
+const wasApplied = (result: Result): result is ChangeResult => 'outcome' in result
+
 export interface PodRequest extends TaskContext {
   readonly live: LiveOptions
   /** Undefined selects all members. */
   readonly id?: number
   readonly hold?: boolean | undefined
+  /** False leaves the servers stopped after the change. */
   readonly starts?: boolean
   readonly waitMs: number | undefined
 }
@@ -60,7 +64,7 @@ export async function changeOnPods(
   }
 
   const result = await changeWithHoldIfNeeded(statefulSets, work, dialog, planAndApply).catch(async (error) => {
-    nullOnFailure(error)
+    rethrowIfUnexpected(error)
     await showManualSteps({ lacksHold: false }, work, dialog)
     throw error
   })
@@ -91,7 +95,10 @@ async function changeWithHoldIfNeeded(
   }
 }
 
-/** Applies the hold, runs the change, and releases the pods that the change has not taken over, even if it fails. */
+/**
+ * Applies the hold, runs the change, and releases the pods that it has not changed. They are also released after a
+ * failure, but stay held after an interruption or an internal error.
+ */
 async function holdThenChange(
   firstHold: Change,
   work: HoldWork,
@@ -99,21 +106,20 @@ async function holdThenChange(
   planAndApply: Planner,
 ): Promise<Result> {
   const holdResult = await dialog.change(firstHold)
-  // A result without `outcome` is a plan that was not applied.
-  if (!('outcome' in holdResult) || holdResult.outcome !== 'done') return holdResult
+  if (!wasApplied(holdResult) || holdResult.outcome !== 'done') return holdResult
   const result = await planAndApply(dialog.change).catch(async (error) => {
-    nullOnFailure(error)
+    rethrowIfUnexpected(error)
     await releaseUnchanged(work, { verifies: false }).catch(nullOnFailure)
     throw error
   })
-  const isComplete = 'outcome' in result && (result.outcome === 'done' || result.outcome === 'nothing')
+  const isComplete = wasApplied(result) && (result.outcome === 'done' || result.outcome === 'nothing')
   const checks = await releaseUnchanged(work, { verifies: isComplete })
   dialog.showChecks(checks)
   const notes = firstHold.plan.steps
     .slice(0, holdResult.stepsDone)
     .map((step) => `done first: ${step.action} ${step.target}`)
   const resultWithNotes = { ...result, plan: withNotes(result.plan, notes) }
-  return 'outcome' in resultWithNotes
+  return wasApplied(resultWithNotes)
     ? { ...resultWithNotes, verified: [...resultWithNotes.verified, ...checks] }
     : resultWithNotes
 }
@@ -137,7 +143,7 @@ async function showManualSteps(
     if (lacksHold) {
       await show(set, { hold: podNames }, `To hold ${podsText(podNames)} by hand, run this, and repeat the command:`)
     }
-    // The release is shown only if a hold is recorded for one of the pods, or if the pod template sleeps.
+    // The release is shown only if a hold is recorded for one of the pods, or if the pod template still runs `sleep`.
     if (!pods.some(({ isRecorded }) => isRecorded) && !set.templateSleeps) continue
     const title = `StatefulSet ${set.name} is on hold. To end that by hand, with no check of the data, run:`
     await show(set, { release: podNames }, title)

@@ -7,7 +7,7 @@ import { onEach, siteName } from '../../change/install/site.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import type { Check } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullOnFailure, rethrowIfUnexpected } from '../../support/errors.ts'
 import type { InstallPaths } from '../config/generate/service.ts'
 import { type InstallOptions, serverWork, siteOf } from '../install/hosts.ts'
 import { retire } from '../install/steps.ts'
@@ -51,7 +51,7 @@ async function retireJoiner(joiner: InstallPaths, work: ServerWork): Promise<Che
     return { check, ok: true, detail: `it is disabled, and any data is in ${UNDO_DIRECTORY}` }
   } catch (error) {
     // This rethrows an error that is not a failure of the host.
-    nullOnFailure(error)
+    rethrowIfUnexpected(error)
     return {
       check,
       ok: false,

@@ -7,7 +7,7 @@ import { type ActionMember, memberActions } from '../../../ensemble/member-actio
 import { observeFound } from '../../../ensemble/observe-target.ts'
 import { locateMember } from '../../../ensemble/survey/locate.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullOnFailure, rethrowIfUnexpected } from '../../../support/errors.ts'
 import type { Failure, JobReadiness, Remedies, TriedMember } from './job-needs.ts'
 import { isFailure, judgeJobs } from './job-needs.ts'
 
@@ -15,7 +15,7 @@ const HOST_TIMEOUT_MS = 30_000
 
 function failureOf(error: Error): Failure {
   // This rethrows an error that must end the command.
-  nullOnFailure(error)
+  rethrowIfUnexpected(error)
   return error.message
 }
 

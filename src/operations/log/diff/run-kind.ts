@@ -1,6 +1,6 @@
 /*
- * Decides why one side of a comparison lacks a run of records. `side` has the run, and `other` steps over it from the
- * zxid `after` to `before`. A branch is a run that the other side's history does not contain, and it is dead once its
+ * Decides why one side of a comparison lacks a run of records. `side` has the run, and `other` steps over it from its
+ * previous zxid to its next. A branch is a run that the other side's history does not contain, and it is dead once its
  * own side has replaced it with a snapshot.
  */
 
@@ -49,13 +49,13 @@ export type OpenRun = Omit<OneSidedRun, 'where' | 'kind' | 'dead' | 'before'> & 
 
 /** Returns the kind of the run and whether it is a dead branch. Both sides must be positioned after the run. */
 export function kindOf(run: OpenRun): Pick<OneSidedRun, 'kind' | 'dead'> {
-  const { other, after } = run
-  const before = other.nextZxid
-  if (after === null) return { kind: 'before', dead: false }
-  if (before === null) return { kind: 'behind', dead: false }
-  const otherSynced = other.syncSnapshot(after, before) !== undefined
+  const { other, after: otherPreviousZxid } = run
+  const otherNextZxid = other.nextZxid
+  if (otherPreviousZxid === null) return { kind: 'before', dead: false }
+  if (otherNextZxid === null) return { kind: 'behind', dead: false }
+  const otherSynced = other.syncSnapshot(otherPreviousZxid, otherNextZxid) !== undefined
   // The other side does not continue validly across the run, so it lacks records unless a snapshot covers them.
-  if (before <= after || gapBetween(after, before) !== undefined) {
+  if (otherNextZxid <= otherPreviousZxid || gapBetween(otherPreviousZxid, otherNextZxid) !== undefined) {
     return { kind: otherSynced ? 'snapshot-sync' : 'hole', dead: false }
   }
   return kindAtEpochEnd(run, otherSynced)
@@ -66,16 +66,19 @@ export function kindOf(run: OpenRun): Pick<OneSidedRun, 'kind' | 'dead'> {
  * then a diverging branch, unless the other side received a snapshot and may have got it that way.
  */
 function kindAtEpochEnd({ side, toZxid }: OpenRun, otherSynced: boolean): Pick<OneSidedRun, 'kind' | 'dead'> {
-  const next = side.nextZxid
-  const ownSnapshot = side.syncSnapshot(toZxid, next)
-  // If the trees are equal at a later zxid, the snapshot has replaced the branch.
-  const isReplaced = ownSnapshot !== undefined && side.sameAt >= ownSnapshot
+  const logEndsWithRun = side.nextZxid === null
+  const ownSnapshotZxid = side.syncSnapshot(toZxid, side.nextZxid)
+  const equalTreesZxid = side.sameAt
+  const treesAgreeAfterSnapshot = ownSnapshotZxid !== undefined && equalTreesZxid >= ownSnapshotZxid
   if (otherSynced) {
     // The run is no branch if its side carried on without a snapshot, or reached the same tree as the other.
-    const missedInSync = next !== null && (ownSnapshot === undefined || isReplaced)
+    const missedInSync = !logEndsWithRun && (ownSnapshotZxid === undefined || treesAgreeAfterSnapshot)
     return { kind: missedInSync ? 'snapshot-sync' : 'branch', dead: false }
   }
-  if (ownSnapshot === undefined) return { kind: 'branch', dead: false }
-  // A snapshot with counter 0 does not imply a sync: servers snapshot their own tree at the start of an epoch.
-  return { kind: 'branch', dead: next === null || counterOf(ownSnapshot) > 0n || isReplaced }
+  if (ownSnapshotZxid === undefined) return { kind: 'branch', dead: false }
+
+  // The branch is dead if the snapshot came from a leader, as one past the end of the logs is taken to have. Within the
+  // logs, a snapshot with counter 0 does not show that: servers snapshot their own tree at the start of an epoch.
+  const isFromLeader = logEndsWithRun || counterOf(ownSnapshotZxid) > 0n
+  return { kind: 'branch', dead: isFromLeader || treesAgreeAfterSnapshot }
 }
