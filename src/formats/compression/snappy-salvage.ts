@@ -153,13 +153,15 @@ class PendingInput {
   findNextBlock(): number {
     const length = this.lengthAt(0)
     if (length !== undefined && this.isValidBoundary(BLOCK_LENGTH_BYTES + length)) return BLOCK_LENGTH_BYTES + length
-    for (let at = 1; at + BLOCK_LENGTH_BYTES < this.pending.length; at++) {
+
+    // A block that starts in the last bytes may be incomplete, so they are searched once more input has arrived.
+    const deferredBytes = this.hasInputEnded ? 0 : BLOCK_LENGTH_BYTES + MAX_BLOCK_BYTES
+    const searchEnd = this.pending.length - deferredBytes
+    for (let at = 1; at < searchEnd; at++) {
       // A plausible length starts with a zero byte, which rules out most positions cheaply.
       if (this.pending[at] === 0 && this.canResumeAt(at)) return at
     }
-    if (this.hasInputEnded) return this.pending.length
-    // The last bytes may be the start of a length field.
-    return Math.max(0, this.pending.length - (BLOCK_LENGTH_BYTES - 1))
+    return searchEnd
   }
 
   drop(count: number): void {
