@@ -120,3 +120,13 @@ test('mock Keeper: a request that only closes the connection counts as unsupport
   })
   expect(lost).not.toContain('lost')
 })
+
+test('mock Keeper: an import into the root cannot write below /keeper', async () => {
+  const { run, json } = await cluster()
+  const file = `${scratch().path}/copy.jsonl`
+  expect(await json('znode create /copy/keeper/added --parents --execute')).toMatchObject({ outcome: 'done' })
+  expect(await run(`znode export /copy --output ${file}`)).toMatchObject({ exitCode: 0 })
+  expect(await json(`znode import ${file} --to / --on-conflict skip --execute`)).toMatchObject({
+    refused: { code: 'refused.protected-path' },
+  })
+})

@@ -3,7 +3,7 @@
 import { CREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
-import { rebase, SYSTEM_PATH } from '../../change/znodes/model.ts'
+import { rebase } from '../../change/znodes/model.ts'
 import { emptyParent } from '../../change/znodes/planner.ts'
 import { lookUp } from '../../change/znodes/read.ts'
 import { record, type Tally, tally, tallyText } from '../../change/znodes/tally.ts'
@@ -76,7 +76,7 @@ export async function planSubtree(
   })
 }
 
-/** Gives each record its target path. A path in ZooKeeper's own subtree is recorded in `systemPaths` instead. */
+/** Gives each record its target path. A path in the servers' own subtree is recorded in `systemPaths` instead. */
 async function* rebasedRecords(
   connection: Connection,
   source: SubtreeSource,
@@ -85,7 +85,7 @@ async function* rebasedRecords(
 ): AsyncGenerator<ZnodeRecord> {
   for await (const znode of source.records) {
     const target = rebase(znode.path, source.root, newRoot)
-    if (isWithin(connection.real(target), SYSTEM_PATH)) record(systemPaths, target)
+    if (isWithin(connection.real(target), connection.systemPath)) record(systemPaths, target)
     else yield target === znode.path ? znode : { ...znode, path: target }
   }
 }
