@@ -1,6 +1,6 @@
 #!/bin/sh
 # Describes the entries of a member's data directories and undo bundles. It follows put.sh, and only reads.
-# src/change/member/host.ts describes the output.
+# src/change/member/host-files.ts describes the output.
 # shellcheck disable=SC2154,SC3013 # put.sh sets the variables, and every shell has -ef.
 format="%f %u %g %s %d %y|%n"
 section host "$(id -u)" "$(date +%s)" "$(fingerprint)" "$(readlink -f "$data")"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Reads a member's data files: files.sh list DIRECTORY... or files.sh send BOUNDARY FROM FILE...
-# "section" and "try" come from src/net/remote/frame.ts, and src/input/member/remote-files.ts describes the output.
+# "section" and "try" come from src/net/remote/frame.ts. remote-files.ts and transfer.ts in src/input/member/ describe the output.
 block=65536
 
 describe() {

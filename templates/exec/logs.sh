@@ -3,7 +3,7 @@
 # Files that were last written before the Unix time SINCE are skipped, except for the newest six if LATEST is "yes".
 # A SOURCE is "journal:UNIT" or a path pattern, and EXCLUDED is a regular expression for the paths to skip.
 # The script only reads.
-# "section" and "try" come from src/net/remote/frame.ts, and src/operations/diagnose/collect/read-logs.ts describes the output.
+# "section" and "try" come from src/net/remote/frame.ts, and src/operations/diagnose/collect/log-sections.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2086,SC3013 # Patterns are expanded on purpose, ls sorts by time, and every shell has -ef.
 since=$1 latest=$2 most=$3 excluded=$4
 shift 4

@@ -4,13 +4,13 @@
  * 0. A roll that began in a maintenance window continues only within one.
  * 1. The ensemble is polled again to find the leader. Members that are not ready go first, and the leader goes last.
  * 2. The gates (gates.ts) must open within a few seconds, or the roll stops. The preflight runs again.
- * 3. The member is restarted and awaited (step.ts), and what worked on it before must work again (baseline.ts). During
- *    a step, only that step may cause a change of leader.
+ * 3. The member is restarted and awaited (step.ts), and what worked on it before must work again
+ *    (compare-baseline.ts). During a step, only that step may cause a change of leader.
  * 4. A pause lets clients reconnect before the next restart.
  * 5. In a roll with several phases, each phase is completed on all members before the next begins.
  *
  * No second member is touched while one is down. Anything unexpected stops the roll, and the journal records the
- * completed steps. A member that fails with a new file is rolled back (failure.ts).
+ * completed steps. A member that fails with a new file is rolled back (failure.ts, rollback.ts).
  */
 
 import { unfinishedJournals } from '../../change/ensemble/find.ts'

@@ -4,7 +4,7 @@
  *
  * 1. The configuration is parsed as the server parses it.
  * 2. The start is simulated (predict.ts): directories, snapshot, replay, epoch files, dead sessions.
- * 3. Permissions and free space are judged for the server's user (access.ts).
+ * 3. Permissions and free space are judged for the server's user (judge-access.ts).
  * 4. The losses, the peers that have the lost transactions, the findings and the remedies are derived.
  * 5. On request, the ports are compared with the sockets of the server's host (host-ports.ts).
  */

@@ -5,7 +5,7 @@
  *    are ignored, and unreadable data is reported.
  * 2. Records are paired by zxid (pair-logs.ts). If their bytes differ, the transactions are compared
  *    (formats/txnlog/same-txn.ts).
- * 3. Records that only one side has are classified by the neighbouring records of the other side (ledger.ts).
+ * 3. Records that only one side has are classified by the neighbouring records of the other side (run-kind.ts).
  *
  * The verdict is the first that applies:
  * - `diverged`: a zxid has two transactions, or the sides continue differently after a common zxid (a branch).
