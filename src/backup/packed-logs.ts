@@ -1,6 +1,6 @@
 /*
  * Packs log entries into 104 bytes each. Three archivers publish 50,000 entries a day, and a parsed JSON entry takes
- * 600 bytes. This file has the layout of such a row and the classes that read it; log-packer.ts fills it. Rows are
+ * 600 bytes. This file has the layout of such a row, the classes that read it, and the parser that fills it. Rows are
  * stored in large buffers, the pages. The fields are getters, so a packed entry must not be copied with the spread
  * syntax.
  */
