@@ -58,6 +58,12 @@ export function ownRecords(log: string, serverPrograms: Set<string> = new Set())
   return lines.filter(isKept).join('\n')
 }
 
+/** The journal of a unit has the messages of systemd even if the server itself logs nothing. */
+export function isOnlyFromSystemd(log: string): boolean {
+  const isFromSystemd = (line: string): boolean => SUPERVISOR.test(withoutPid(parseLine(line, anyYear).tag))
+  return log.trimEnd().split('\n').every(isFromSystemd)
+}
+
 /** Finds output that is not a log, such as a usage text. `recognized` holds the files with server or client messages. */
 export function unrecognizedLogs(
   { directory }: Bundle,

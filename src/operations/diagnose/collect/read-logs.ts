@@ -9,7 +9,7 @@ import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { cutOffProblem, outputKind } from './failures.ts'
 import { hiddenSource, logOf, rawLog, readErrors, skippedFile } from './log-sections.ts'
 import { certainSources, logSources, NOT_SERVER_LOGS } from './log-sources.ts'
-import { ownRecords } from './own-records.ts'
+import { isOnlyFromSystemd, ownRecords } from './own-records.ts'
 import type { CollectionProblem } from './problems.ts'
 import { unwritableLogs } from './unwritable-logs.ts'
 
@@ -31,7 +31,7 @@ export interface RawLogs {
   readonly problems: readonly CollectionProblem[]
   /** Problems with sources that may not contain a log. Omitted if the search found a running server's log. */
   readonly hidden?: readonly CollectionProblem[]
-  /** Whether a log exists, even if it has nothing from the period. */
+  /** Whether the server has a log, even if it has nothing from the period. */
   readonly isFound: boolean
 }
 
@@ -134,7 +134,7 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
     logs,
     problems: [...skippedFiles, ...readFailures, ...scriptFailures, ...unwritableLogs(sections, survey, isServerLog)],
     hidden: sections.flatMap(hiddenSource),
-    isFound: logs.length > 0 || hasUnreadLog,
+    isFound: logs.some(({ text }) => !isOnlyFromSystemd(text)) || hasUnreadLog,
   }
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readBundle } from '../../../../src/operations/diagnose/collect/bundle.ts'
 import { commandSecrets } from '../../../../src/operations/diagnose/collect/known-secrets.ts'
-import { ownRecords } from '../../../../src/operations/diagnose/collect/own-records.ts'
+import { isOnlyFromSystemd, ownRecords } from '../../../../src/operations/diagnose/collect/own-records.ts'
 import { bundleWriter } from '../../../../src/operations/diagnose/collect/writer.ts'
 import { bundle } from '../../../helpers/builders/bundle.ts'
 import { LAYOUTS, record, recording, undated } from '../../../helpers/fixtures/server-logs.ts'
@@ -63,4 +63,12 @@ test('a journal loses the lines of other units', () => {
   const exit = 'Jan 01 02:00:02 zk1 systemd[1]: zookeeper.service: Main process exited, code=killed, status=9/KILL'
   const other = 'Jan 01 02:00:01 zk1 backup.sh[8]: posting to\n    https://example.org/sesame\n'
   expect(ownRecords(own + other + exit)).toBe(own + exit)
+})
+
+test('a journal counts as a log only if the server has written to it', () => {
+  const entry = (program: string, text: string) => `2027-01-02T10:40:51.283306+0000 zk1 ${program}: ${text}\n`
+  const started = entry('systemd[1]', 'Started zookeeper.service - LSB: centralized coordination service.')
+  expect(isOnlyFromSystemd(started + started)).toBe(true)
+  expect(isOnlyFromSystemd(started + entry('zkServer.sh[7]', 'Using config: /etc/zookeeper/zoo.cfg'))).toBe(false)
+  expect(isOnlyFromSystemd('2027-01-02 10:40:51,283 [myid:1] - INFO  [main:QuorumPeer@1] - LOOKING\n')).toBe(false)
 })
