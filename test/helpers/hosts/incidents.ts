@@ -20,6 +20,8 @@ type Incident = (ensemble: HostEnsemble, roles: Roles) => Promise<Provoked>
 
 export const DATA = '/var/lib/zookeeper'
 export const LOG_DISK = '/var/lib/zookeeper-log'
+/** systemd records the signal in the journal, so the diagnosis names more than the absence of the server. */
+const KILLED = 'diagnose.fatal-error'
 const CONFIG = '/etc/zookeeper/zoo.cfg'
 const EPOCH = `${DATA}/version-2/currentEpoch`
 const LISTEN = `node -e "net.createServer((s) => s.destroy()).listen(2181, () => fs.writeFileSync('/run/other', String(process.pid)))"`
@@ -111,11 +113,11 @@ export const HOST_INCIDENTS = {
   async 'killed-leader'(ensemble, { leader, follower, other }) {
     await ensemble.signal('KILL', leader)
     await ensemble.leader(follower, other)
-    return { expected: { code: 'diagnose.not-running', member: String(leader) }, repair: () => ensemble.start(leader) }
+    return { expected: { code: KILLED, member: String(leader) }, repair: () => ensemble.start(leader) }
   },
   async 'two-killed'(ensemble, { leader, follower, other }) {
     await logged(ensemble, other, /Cannot open channel/, () => ensemble.signal('KILL', leader, follower), 4)
-    return { expected: { code: 'diagnose.not-running' }, repair: () => ensemble.start(leader, follower) }
+    return { expected: { code: KILLED }, repair: () => ensemble.start(leader, follower) }
   },
   async suspended(ensemble, { leader, follower: id }) {
     await logged(ensemble, leader, /GOODBYE/, () => ensemble.signal('STOP', id))
