@@ -131,7 +131,8 @@ describeWithImages('evidence about a server on ext4', () => {
   })
 
   const COMMANDS = [
-    `ExecStart=/usr/bin/java \\\n  org.apache.zookeeper.server.quorum.QuorumPeerMain \\\n  ${CONFIG}`,
+    // /usr/bin/java is a script on the test hosts, which zkops would follow as a wrapper.
+    `ExecStart=/opt/java/bin/java \\\n  org.apache.zookeeper.server.quorum.QuorumPeerMain \\\n  ${CONFIG}`,
     `ExecStart=/bin/sh -c '${SCRIPT} start-foreground ${CONFIG}'`,
     `Environment=ZOOCFG=${CONFIG}\nExecStart=${SCRIPT} start-foreground $ZOOCFG`,
     `ExecStart=${SCRIPT} --config /etc/zookeeper start-foreground`,
