@@ -10,7 +10,7 @@ export default {
     'src/tree/verdict/*.ts',
     'src/znodes/members/gate.ts',
     // These files hold messages or declarations.
-    '!**/{counterexample,findings,end-findings,servers,end-servers,damage,*.d}.ts',
+    '!**/{counterexample,findings,end-findings,node-findings,servers,end-servers,damage,*.d}.ts',
   ],
   mutator: { excludedMutations: ['StringLiteral'] },
   testRunner: 'vitest',

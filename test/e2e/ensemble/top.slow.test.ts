@@ -6,7 +6,7 @@ import { type Pty, type PtyOptions, zkopsInPty } from '../../helpers/cli/pty.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { type FakeMember, fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
-/* The terminal, with a member that answers as a real one; real ensembles are in ensemble-top-live.test.ts. */
+/* The terminal, with a member that answers as a real one; real ensembles are in top-live.server.test.ts. */
 
 let one: FakeMember
 let connect: string

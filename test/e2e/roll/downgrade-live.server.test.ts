@@ -1,4 +1,4 @@
-/* The claims of operations/roll/downgrade.ts, on real servers. */
+/* The claims of config/upgrade/downgrade.ts, on real servers. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
