@@ -32,7 +32,7 @@ export async function handleFailure(
 
   const failedStep: FailedStep = { error, attempt, member, view, file }
   const reversal = reversalOf(failedStep, work)
-  const replacedNote = file === undefined ? '' : `${file.path} of ${member.name} was replaced. `
+  const replacedNote = file === undefined ? '' : `The roll has replaced ${file.path} of ${member.name}. `
   if (reversal === undefined || !rollbackMayHelp(failedStep, work)) return stop(replacedNote + resumeAdvice(work))
   if (!work.rollback) return stop(replacedNote + manualRollbackAdvice(reversal, work))
   return rollBack(failedStep, reversal, work, journal)
