@@ -53,7 +53,15 @@ const ARGUMENTS = {
   'znode get': '/zookeeper/config',
   'znode watch': '/zookeeper/config --count 1',
 }
-const NEED_EXEC = ['backup create', 'diagnose', 'roll config']
+const NEED_EXEC = ['backup create', 'diagnose', 'ensemble logs', 'roll config']
+
+function exitCodesOf(name: string, route: string): readonly number[] {
+  // This ensemble has no certificate to examine.
+  if (name === 'health certs') return [4]
+  // The servers log to the host's journal, which cannot be read from inside the container.
+  if (name === 'ensemble logs' && route === 'container') return [3]
+  return [0, 1]
+}
 
 const { commands } = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 'utf8'))
 const live = Object.entries(commands).flatMap(([id, { flags }]) => {
@@ -119,9 +127,7 @@ describeOnHosts('a command that only reads', () => {
     const started = performance.now()
     const { exitCode, stdout, stderr } = await ensemble.zkops(line)
     const tookMs = performance.now() - started
-    // This ensemble has no certificate to examine.
-    const exitCodes = line.startsWith('health certs') ? [4] : [0, 1]
-    expect(exitCodes, `${stdout}${stderr}`).toContain(exitCode)
+    expect(exitCodesOf(name, route), `${stdout}${stderr}`).toContain(exitCode)
     expect([...(await tracesSince(before)), ...(await warnings(...expected))]).toEqual([])
 
     if (!FULL && (index + SEED) % 2 === 1) return
