@@ -1,5 +1,5 @@
 /* Certificate chains with any extensions, and the cases on which zkops and Java must agree. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,6 +20,12 @@ export interface Spec {
 }
 
 export const JUDGED_AT = Date.now() + 10 * 86_400_000
+
+/** Since OpenSSL 3.2, only this flag gives a certificate of version 1. Earlier releases do not have it. */
+function hasVersion1Flag(): boolean {
+  const { stdout, stderr } = spawnSync('openssl', ['req', '-help'], { encoding: 'utf8' })
+  return (stdout + stderr).includes('-x509v1')
+}
 
 export class Issuer implements Disposable {
   readonly directory = mkdtempSync(join(tmpdir(), 'zkops-chains-'))
@@ -64,8 +70,11 @@ export class Issuer implements Disposable {
     const signer = issuer && ['-CA', this.write('signer.pem', this.pem(issuer)), '-CAkey', this.keyFile(issuer)]
     const section = extensions && ['-extfile', this.write('extensions', `${extensions.join('\n')}\n`)]
     const own = ['-key', this.keyFile(spec), '-subj', `/CN=${name}`]
-    this.openssl('req', '-new', ...own, '-out', 'request')
     const options = ['-days', expired ? '1' : '400', `-${digest}`, ...(section ?? [])]
+    if (extensions === null && hasVersion1Flag()) {
+      return this.openssl('req', '-new', '-x509v1', '-config', '/dev/null', ...own, ...(signer ?? []), ...options)
+    }
+    this.openssl('req', '-new', ...own, '-out', 'request')
     return this.openssl('x509', '-req', '-in', 'request', ...(signer ?? own.slice(0, 2)), ...options)
   }
 }
