@@ -11,6 +11,7 @@ import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 import { reservePorts } from '../helpers/servers/ports.ts'
+import { warmUpTlsPort } from '../helpers/servers/warm-up.ts'
 
 const WAIT_MS = 15_000
 
@@ -24,6 +25,7 @@ describe.each(FULL ? ['3.5.10', '3.9.7'] : ['3.9.7'])('TLS with a server of %s',
     files = await createCertificates(folder)
     ;[port] = (await reservePorts(1)) as [number]
     ensemble = await startEnsemble({ zookeeper, members: 0, properties: tlsProperties(files, port) })
+    await warmUpTlsPort(files, port)
   })
   afterAll(async () => {
     await ensemble?.down()

@@ -19,6 +19,7 @@ import { BIN, zkops } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
+import { warmUpTlsPort } from '../../helpers/servers/warm-up.ts'
 
 /* Sessions, connections and watches of real servers, by words and by AdminServers. */
 
@@ -276,6 +277,7 @@ test('queries both client ports, and reports no disconnected session if one of t
     adminServer: true,
     properties: tlsProperties(files, securePort),
   })
+  await warmUpTlsPort(files, securePort)
   const material = ['--tls-ca', files.ca, '--tls-cert', files.clientCert, '--tls-key', files.clientKey]
   const tls = { ca: readFileSync(files.ca), cert: readFileSync(files.clientCert), key: readFileSync(files.clientKey) }
   const secure = { connect: `localhost:${securePort}`, timeoutMs: 30_000, tls }

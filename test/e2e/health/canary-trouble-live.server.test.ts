@@ -15,6 +15,7 @@ import { PREFERRED_CLIENT } from '../../helpers/clients/native-client.ts'
 import { canary, LENIENT_LIMITS } from '../../helpers/commands/health-canary.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
+import { warmUpTlsPort } from '../../helpers/servers/warm-up.ts'
 
 /* Canaries where something is in the way. */
 
@@ -51,6 +52,7 @@ describe('a standalone server', () => {
     files = await createCertificates(folder)
     ;[securePort] = (await reservePorts(1)) as [number]
     ensemble = await startEnsemble({ zookeeper: '3.8', members: 0, properties: tlsProperties(files, securePort) })
+    await warmUpTlsPort(files, securePort)
     await withSession({ connect: ensemble.connect, timeoutMs: 30_000 }, async (session) => {
       await session.create('/ops', null)
       await session.setAcl('/ops', [{ perms: 1, scheme: 'world', id: 'anyone' }])

@@ -14,6 +14,7 @@ import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { wireProxy } from '../../helpers/mocks/wire-proxy.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
+import { warmUpTlsPort } from '../../helpers/servers/warm-up.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-everyday-'))
 const env = { PATH: `${cwd}/bin:${process.env.PATH}`, NODE_EXTRA_CA_CERTS: undefined, ZKOPS_CONNECT: '' }
@@ -30,6 +31,7 @@ beforeAll(async () => {
     properties,
     jvmFlags: ['-Dzookeeper.extendedTypesEnabled=true'],
   })
+  await warmUpTlsPort(files, port)
   tls = `-c localhost:${port} --cacert ${files.ca} --cert ${files.clientCert} --key ${files.clientKey}`
   env.ZKOPS_CONNECT = server.connect
   mkdirSync(join(cwd, 'bin'))

@@ -12,6 +12,7 @@ import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { BIN, type CliResult, WITHOUT_NATIVE_CLIENT, zkops } from '../../helpers/cli/run.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
+import { warmUpTlsPort } from '../../helpers/servers/warm-up.ts'
 
 let ensemble: TestEnsemble
 let folder: string
@@ -23,6 +24,7 @@ beforeAll(async () => {
   files = await createCertificates(folder)
   ;[securePort] = (await reservePorts(1)) as [number]
   ensemble = await startEnsemble({ zookeeper: '3.8', members: 0, properties: tlsProperties(files, securePort) })
+  await warmUpTlsPort(files, securePort)
   await withSession({ connect: ensemble.connect, timeoutMs: 20_000 }, async (session) => {
     await session.create('/app', Buffer.from('root of it'))
     await session.create('/app/bin', Buffer.from([0, 1, 255]))

@@ -8,6 +8,7 @@ import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { findSandbox, type SandboxSpec } from '../../../src/sandbox/state.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { classArchiveFlags } from './class-archive.ts'
+import { warmUpAdminServer } from './warm-up.ts'
 
 export interface EnsembleOptions {
   readonly zookeeper?: string
@@ -68,6 +69,7 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
     await rm(directory, { recursive: true, force: true })
   }
   const servers = status.servers.map((server) => (disablesAdmin ? { ...server, adminPort: null } : server))
+  await Promise.all(servers.map(warmUpAdminServer))
   return {
     status: { ...status, servers },
     connect: status.connect,
