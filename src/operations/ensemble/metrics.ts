@@ -13,6 +13,7 @@ import { type QueryResult, queryMember, type Unreported } from '../../net/observ
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import { pathGlob } from '../../support/path-glob.ts'
+import { SLOW_ADMIN_ADVICE } from '../../support/setup-gaps.ts'
 
 export { READING_COMMANDS } from '../../net/admin/reading-commands.ts'
 
@@ -142,14 +143,12 @@ function metricsOf({ answer }: ObservedMember, mntr: string | null): (readonly [
 
 function notReported(
   member: ObservedMember,
-  { why, setting }: Unreported,
+  { why, setting, isAdminLate }: Unreported,
   { hasSrvrMetrics }: { hasSrvrMetrics: boolean },
 ): Finding {
   const effect = hasSrvrMetrics ? 'only the metrics of srvr are available' : 'no response is available'
-  const details = {
-    member: memberKey(member),
-    ...(setting === null ? {} : { remedy: `Set ${setting}, or enable the AdminServer.` }),
-  }
+  const remedy = isAdminLate ? SLOW_ADMIN_ADVICE : `Set ${setting}, or enable the AdminServer.`
+  const details = { member: memberKey(member), ...(setting === null ? {} : { remedy }) }
   return findingFactory(METRICS_FINDINGS)(
     'metrics.not-reported',
     hasSrvrMetrics ? 'info' : 'warning',

@@ -10,7 +10,7 @@ import { fakeMember } from '../../helpers/mocks/fake-member.ts'
 const SRVR =
   'Zookeeper version: 3.9.5-0, built on 2026-01-01\nLatency min/avg/max: 0/0.0/0\nReceived: 1\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x5\nMode: standalone\nNode count: 5\n'
 
-test.runIf(FULL).each(['health check', 'ensemble connections', 'ensemble sessions'])(
+test.runIf(FULL).each(['health check', 'ensemble connections', 'ensemble sessions', 'ensemble metrics'])(
   '%s advises a longer timeout if the AdminServer is slow',
   { tags: ['slow'] },
   async (command) => {
