@@ -54,7 +54,9 @@ function summaryRows(tree: ShownTree, style: Style): Row[] {
 }
 
 function utcTimeText(timeMs: number): string {
-  return `${(timeText(BigInt(timeMs)) ?? '-').replace('T', ' ').slice(0, -'Z'.length)} UTC`
+  const isoTime = timeText(BigInt(timeMs))
+  if (isoTime === null) return 'time unknown'
+  return `${isoTime.replace('T', ' ').slice(0, -'Z'.length)} UTC`
 }
 
 function sourceText({ source: { snapshot, logs } }: ShownTree): string {
