@@ -18,7 +18,11 @@ describeInFull('regenerated files', () => {
     const operator = await network.start('operator')
     const hosts: Host[] = []
     for (const id of [1, 2, 3, 4]) hosts.push(await network.start(`zk${id}`))
-    for (const host of hosts) await installZooKeeper(host, '3.9')
+    for (const host of hosts) {
+      await installZooKeeper(host, '3.9')
+      // The roll verifies the generated heap, which the test hosts' wrapper around Java would override.
+      await host.must("sed -i 's/-Xms32m -Xmx128m //' /usr/local/bin/java /usr/bin/java")
+    }
     const type = (line: string): Promise<string> => operator.must(line, { user: 'admin' })
     const follow = async (flags: string, members: readonly Host[]): Promise<void> => {
       const { next } = JSON.parse(await type(`${GENERATE} ${flags} --server ${members.map(({ name }) => name)}`))
