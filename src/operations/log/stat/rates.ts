@@ -6,7 +6,7 @@
  * resolution. Outliers are excluded from the series and counted separately.
  */
 
-import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
+import { WORDS_PER_RECORD } from '../../../datadir/read/record-table.ts'
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import type { RecordBatch } from '../../../formats/txnlog/scan.ts'
@@ -35,24 +35,28 @@ export function rateMeter(): RateMeter {
   // The second that is being counted. No time falls into NaN, so the first record starts a new one.
   let currentSecond = Number.NaN
   let txns = 0
-  let bytes = 0
+  let payloadBytes = 0
 
   const flushSecond = () => {
     if (txns === 0) return
     secondPeaks.add(currentSecond, txns)
     minutePeaks.add(Math.floor(currentSecond / 60), txns)
-    buckets.add(currentSecond, { txns, bytes })
+    buckets.add(currentSecond, { txns, bytes: payloadBytes + txns * RECORD_OVERHEAD })
     txns = 0
-    bytes = 0
+    payloadBytes = 0
   }
 
   return {
     add({ view, table, count }) {
       let secondStartMs = currentSecond * 1000
-      for (let row = 0; row < count; row++) {
-        const at = recordIndex(table, row) + FIELD.timeMs
+      // This loop runs for every record, so it reads the table directly and keeps imported constants in locals.
+      const rowWords = WORDS_PER_RECORD
+      const highTimeOffset = FIELD.timeMs
+      const lowTimeOffset = FIELD.timeMs + INT_BYTES
+      for (let word = 0; word < count * rowWords; word += rowWords) {
+        const recordAt = table[word]!
         // Reading the two halves avoids a bigint per record.
-        const ms = view.getInt32(at) * 2 ** 32 + view.getUint32(at + INT_BYTES)
+        const ms = view.getInt32(recordAt + highTimeOffset) * 2 ** 32 + view.getUint32(recordAt + lowTimeOffset)
         const isSameSecond = ms >= secondStartMs && ms < secondStartMs + 1000
         if (!isSameSecond) {
           if (ms === 0 || Math.abs(ms) > MAX_DATE_MS) {
@@ -64,7 +68,7 @@ export function rateMeter(): RateMeter {
           secondStartMs = currentSecond * 1000
         }
         txns++
-        bytes += payloadLength(table, row) + RECORD_OVERHEAD
+        payloadBytes += table[word + 1]!
       }
     },
     result() {
