@@ -2,16 +2,15 @@
 
 import type { Connection, ConnectionsReport } from '../../net/observe/connections.ts'
 import { type ObservedMember, type ReportedState, reportedState, stateOf } from '../../net/observe/model.ts'
-import type { QueryOptions, Report, Unreported } from '../../net/observe/query.ts'
-import { RELAY_HINT } from '../../net/transport.ts'
+import type { QueryOptions, Report } from '../../net/observe/query.ts'
 import type { Finding } from '../../support/finding.ts'
 import { mapConcurrent } from '../../support/pool.ts'
-import { SLOW_ADMIN_ADVICE, settingAdvice } from '../../support/setup-gaps.ts'
 import { accessOf } from '../access.ts'
 import { findTarget, type LiveOptions } from '../inventory/target.ts'
 import { type MemberPlace, placeOf } from '../member-status.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
 import { isStandalone, memberKey, type Overview } from '../overview.ts'
+import { unreportedRemedy } from '../unreported-remedy.ts'
 import { CLIENT_FINDINGS, clientFinding } from './findings.ts'
 
 /** Limits the number of long responses that are in memory at the same time. */
@@ -101,7 +100,7 @@ export function unreportedFindings(what: string, reports: readonly FromMember<Re
   return reports.flatMap(({ member, unreported }) =>
     unreported.map((gap): Finding => {
       const { why, setting } = gap
-      const remedy = remedyFor(gap)
+      const remedy = unreportedRemedy(gap) ?? CLIENT_FINDINGS['clients.not-told'].remedy
       const message = `cannot list the ${what} of this member: ${why}`
       return clientFinding('clients.not-told', 'warning', message, {
         member: memberKey(member),
@@ -110,10 +109,4 @@ export function unreportedFindings(what: string, reports: readonly FromMember<Re
       })
     }),
   )
-}
-
-function remedyFor({ setting, isAdminLate, relayFailed }: Unreported): string {
-  if (isAdminLate) return SLOW_ADMIN_ADVICE
-  if (setting !== null) return `${settingAdvice(setting)}, or enable the AdminServer (admin.enableServer=true).`
-  return relayFailed ? RELAY_HINT : CLIENT_FINDINGS['clients.not-told'].remedy
 }

@@ -5,6 +5,7 @@ import { findTarget } from '../../ensemble/inventory/target.ts'
 import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
 import { type LiveOptions, observeFound } from '../../ensemble/observe-target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
+import { unreportedRemedy } from '../../ensemble/unreported-remedy.ts'
 import { type ReadingCommand, readingQuery, responseText } from '../../net/admin/reading-commands.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { mntrEntries } from '../../net/observe/keys.ts'
@@ -13,7 +14,6 @@ import { type QueryResult, queryMember, type Unreported } from '../../net/observ
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import { pathGlob } from '../../support/path-glob.ts'
-import { SLOW_ADMIN_ADVICE } from '../../support/setup-gaps.ts'
 
 export { READING_COMMANDS } from '../../net/admin/reading-commands.ts'
 
@@ -143,16 +143,15 @@ function metricsOf({ answer }: ObservedMember, mntr: string | null): (readonly [
 
 function notReported(
   member: ObservedMember,
-  { why, setting, isAdminLate }: Unreported,
+  gap: Unreported,
   { hasSrvrMetrics }: { hasSrvrMetrics: boolean },
 ): Finding {
   const effect = hasSrvrMetrics ? 'only the metrics of srvr are available' : 'no response is available'
-  const remedy = isAdminLate ? SLOW_ADMIN_ADVICE : `Set ${setting}, or enable the AdminServer.`
-  const details = { member: memberKey(member), ...(setting === null ? {} : { remedy }) }
+  const details = { member: memberKey(member), remedy: unreportedRemedy(gap) }
   return findingFactory(METRICS_FINDINGS)(
     'metrics.not-reported',
     hasSrvrMetrics ? 'info' : 'warning',
-    `${effect}: ${why}`,
+    `${effect}: ${gap.why}`,
     details,
   )
 }
