@@ -32,8 +32,9 @@ async function runRemedies(deployment: Deployment, findings: readonly Finding[])
   expect(commands.size).toBeGreaterThan(0)
   for (const command of commands) {
     const { exitCode, stdout, stderr } = await deployment.shell(command)
-    // An idle ensemble has no digests to compare.
-    const results = stdout.includes('not every member could be compared') ? [4] : [0, 1]
+    // An idle ensemble has no digests to compare, and these deployments have no certificates.
+    const hasNothingToCheck = stdout.includes('not every member could be compared') || stdout.includes('certs.none')
+    const results = hasNothingToCheck ? [4] : [0, 1]
     expect.soft(results, `${command}\n${stdout}${stderr}`).toContain(exitCode)
     expect.soft(stdout, command).not.toBe('')
   }
