@@ -40,14 +40,21 @@ async function identitiesOf(names: readonly string[]): Promise<readonly string[]
   return (await runJava('3.9.7', 'SubjectOracle', [], `${names.join('\n')}\n`)).split('\n').slice(0, -1)
 }
 
+/**
+ * Java misreads some names that it prints for a certificate. It drops a space before escaped bytes at the end of a
+ * value, and can take a comma after an escaped backslash for an escaped comma. This spelling avoids both.
+ */
+const withHexEscapes = (given) => given.replaceAll('\\\\', '\\5C').replace(/\\? /g, '\\20')
+
 test('accepts the names that Java prints, and refuses those that it would print differently', async () => {
-  const typed = fc.sample(name, { seed: SEED, numRuns: 5000 })
+  const typed = ['CN=a \\00', 'O=\\00\\\\,C=a', ...fc.sample(name, { seed: SEED, numRuns: 5000 })]
   const identities = await identitiesOf(typed)
   const presentable = identities.filter((identity) => identity !== 'invalid')
   expect(presentable.length).toBeGreaterThan(1000)
   expect(presentable.filter((identity) => subjectFault(identity) !== undefined)).toEqual([])
+  const printed = new Set(await identitiesOf(typed.map(withHexEscapes)))
   // A server rejects an ACL with a name that Java cannot parse.
-  const unmatchable = typed.filter((given, i) => ![given, 'invalid'].includes(identities[i]!))
+  const unmatchable = typed.filter((given, i) => ![given, 'invalid'].includes(identities[i]!) && !printed.has(given))
   expect(unmatchable.length).toBeGreaterThan(1000)
   expect(unmatchable.filter((given) => subjectFault(given) === undefined)).toEqual([])
 
