@@ -31,7 +31,7 @@ export function staysInside(path: string): boolean {
   return !isAbsolute(path) && !path.split('/').includes('..')
 }
 
-export function mapPaths<T extends Pick<Bundle, 'entries' | 'folders'>>(
+export function mapPaths<T extends Pick<Bundle, 'entries' | 'folders' | 'createdDirectory'>>(
   bundle: T,
   mapPath: (path: string) => string,
 ): T {
@@ -39,5 +39,6 @@ export function mapPaths<T extends Pick<Bundle, 'entries' | 'folders'>>(
     ...bundle,
     entries: bundle.entries.map((entry) => ({ ...entry, target: mapPath(entry.target) })),
     folders: bundle.folders.map((directory) => ({ ...directory, folder: mapPath(directory.folder) })),
+    ...(bundle.createdDirectory === undefined ? {} : { createdDirectory: mapPath(bundle.createdDirectory) }),
   }
 }

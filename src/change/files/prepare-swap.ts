@@ -34,14 +34,15 @@ export type FileChange =
   | { readonly kind: 'write'; readonly target: string; readonly bytes: Uint8Array }
 
 /**
- * Writes the bundle without changing any target. `root` is the data directory. Throws `refused.*`, `stopped.*`,
- * `input.*`.
+ * Writes the bundle without changing any target. `root` is the data directory, and `createdDirectory` is one that the
+ * caller has created for the change. Throws `refused.*`, `stopped.*`, `input.*`.
  */
 export async function prepareSwap(
   root: string,
   kind: string,
   requestedChanges: readonly FileChange[],
   signal: AbortSignal,
+  createdDirectory?: string,
 ): Promise<Bundle> {
   const changes = requestedChanges.map((change) => ({ ...change, target: resolve(change.target) }))
   await removeLeftovers(join(root, UNDO_DIRECTORY), PARTIAL_BUNDLE)
@@ -58,7 +59,14 @@ export async function prepareSwap(
     }
 
     const directories = await describeDirectories(changes)
-    const bundle = { root: await resolveRealPath(root), kind, time, entries, folders: directories }
+    const bundle = {
+      root: await resolveRealPath(root),
+      kind,
+      time,
+      entries,
+      folders: directories,
+      createdDirectory: createdDirectory && resolve(createdDirectory),
+    }
     await directory.write(BUNDLE_FILE, (write) => write(Buffer.from(bundleText(bundle, root))))
     // The owner of the data directory must be able to undo a change made by root, so the bundle is given to that owner.
     const { uid, gid } = await stat(root)

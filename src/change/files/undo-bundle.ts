@@ -14,7 +14,7 @@
  * directory, so such a bundle is then refused.
  */
 
-import { dirname, relative, resolve } from 'node:path'
+import { basename, dirname, relative, resolve } from 'node:path'
 import { resolveRealPath } from '../../datadir/target-checks.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { mapPaths, staysInside } from './bundle-paths.ts'
@@ -67,6 +67,8 @@ export interface Bundle {
   readonly time: string
   readonly entries: readonly BundleEntry[]
   readonly folders: readonly BundleDirectory[]
+  /** A missing directory that was created for the change. Use `removableDirectory` to read it. */
+  readonly createdDirectory?: string | undefined
 }
 
 export const UNDO_DIRECTORY = 'zkops-undo'
@@ -108,7 +110,13 @@ export async function staleOutsideTarget(bundle: Bundle): Promise<string | undef
   const { root, entries } = bundle
   if (root === (await resolveRealPath(rootOfBundle(bundle)))) return undefined
   const currentRoot = resolve(rootOfBundle(bundle))
-  return entries.find(({ target }) => !staysInside(relative(currentRoot, target)))?.target
+  const paths = [...entries.map(({ target }) => target), removableDirectory(bundle)]
+  return paths.find((path) => path !== undefined && !staysInside(relative(currentRoot, path)))
+}
+
+/** The directory that an undo removes if it is empty. A bundle may be untrusted, so only a `version-2` qualifies. */
+export function removableDirectory({ createdDirectory }: Bundle): string | undefined {
+  return basename(createdDirectory ?? '') === 'version-2' ? createdDirectory : undefined
 }
 
 /** Explains a result of `staleOutsideTarget`. */

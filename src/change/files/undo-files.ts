@@ -12,7 +12,13 @@ import { confirmedRename } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { cannotLink, moveAtomically, removeLeftovers, stoppedError } from './swap-files.ts'
-import { type Bundle, type BundleEntry, staleOutsideTarget, staleTargetReason } from './undo-bundle.ts'
+import {
+  type Bundle,
+  type BundleEntry,
+  removableDirectory,
+  staleOutsideTarget,
+  staleTargetReason,
+} from './undo-bundle.ts'
 import { bundleState, contentOf, entryState, findChangedSibling, lstatOf, sameContent } from './undo-state.ts'
 
 export interface UndoObstacle {
@@ -81,6 +87,12 @@ async function restoreEntry({ target, old }: BundleEntry, directory: string): Pr
     return moveAtomically(saved, target)
   }
   await rename(temporaryPath, target)
+}
+
+/** Removes the directory that was created for an undone change. It stays if it has files or cannot be removed. */
+export async function removeCreatedDirectory(bundle: Bundle): Promise<void> {
+  const directory = removableDirectory(bundle)
+  if (directory !== undefined) await rmdir(directory).catch(() => {})
 }
 
 /** Removes the bundle of an undone change, and the undo directory if it is then empty. */

@@ -89,7 +89,7 @@ function smallestDelta(target: string, bundle: Bundle, root: string): Delta & { 
 }
 
 /** The copy's manifest, with the owners, modes and times of the member. */
-function manifestOf({ kind, time, entries, folders }: Bundle, { host, files }: FileEdits): string {
+function manifestOf({ kind, time, entries, folders, createdDirectory }: Bundle, { host, files }: FileEdits): string {
   const targets = new Set(entries.map(({ target }) => target))
   const memberEntries = entries.map((entry) => {
     if (entry.old === null) return entry
@@ -101,7 +101,10 @@ function manifestOf({ kind, time, entries, folders }: Bundle, { host, files }: F
     mtimeMs: files.entries.get(folder)!.mtimeMs,
     others: otherFiles(files, folder, targets),
   }))
-  return bundleText({ root: files.realDataDir, kind, time, entries: memberEntries, folders: directories }, host.dataDir)
+  return bundleText(
+    { root: files.realDataDir, kind, time, entries: memberEntries, folders: directories, createdDirectory },
+    host.dataDir,
+  )
 }
 
 export function duplicateLine(source: string, path: string, content: Content, length: number): string {

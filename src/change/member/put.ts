@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path'
 import { probeInput } from '../../net/remote/input-probe.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { call } from '../../support/shell-words.ts'
-import type { Bundle } from '../files/undo-bundle.ts'
+import { type Bundle, removableDirectory } from '../files/undo-bundle.ts'
 import { bundleScripts, duplicateLine, partialOf, temporaryOf, writeTextLines } from './bundle-scripts.ts'
 import { type FileEdits, incomingFiles, lengthOf, type Swap } from './edits.ts'
 import { runOnHost } from './host.ts'
@@ -96,13 +96,16 @@ function publishLines(bundle: Bundle): string[] {
   return [call('mv', partialOf(bundle), bundle.directory), call('flush', dirname(bundle.directory))]
 }
 
-/** Restores the times of the directories, and hides the bundle that has been undone. */
-function retireLines({ id, directory, folders }: Bundle): string[] {
+/** Restores the times of the directories, hides the undone bundle, and removes an empty directory of its change. */
+function retireLines(bundle: Bundle): string[] {
+  const { id, directory, folders } = bundle
+  const createdDirectory = removableDirectory(bundle)
   const undoDirectory = dirname(directory)
   return [
     ...folders.map(({ folder, mtimeMs }) => call('set_time', folder, (mtimeMs / 1000).toFixed(6))),
     call('mv', directory, join(undoDirectory, `.${id}.removed`)),
     call('flush', undoDirectory),
+    ...(createdDirectory === undefined ? [] : [`${call('rmdir', createdDirectory)} 2>/dev/null || :`]),
   ]
 }
 

@@ -44,3 +44,14 @@ test.each(SEEDS)(
   },
   180_000,
 )
+
+test('an undo through exec removes the log directory that the repair created', async () => {
+  const entry = ENTRIES.find(({ what }) => what === 'directory of logs gone')
+  using member = stoppedMember(entry, { release: '3.8.6', isMinimal: shouldTestWith('busybox') })
+  const stores = () => member.sh('find zk -name version-2 | sort')
+  const original = stores()
+  const repair = await member.remote([...(await member.repairArguments()), '--no-start'])
+  expect(stores(), repair.stdout + repair.stderr).not.toBe(original)
+  const undo = await member.remote(['data', 'undo', '--execute', '--no-start'])
+  expect([undo.exitCode, stores()], undo.stdout + undo.stderr).toEqual([0, original])
+})

@@ -81,7 +81,7 @@ export async function applyPlan(
         })
       }
     }
-    return prepareSwap(serverPaths.dataDir, 'data repair', changes, options.signal)
+    return prepareSwap(serverPaths.dataDir, 'data repair', changes, options.signal, repairPlan.createdDirectory)
   })
   try {
     // The preparation may have taken a long time, so check again.

@@ -24,6 +24,7 @@ export function planSnapshotOnly({ start, serverPaths, result }: Examination, is
     loses: { ...LOSES_NOTHING, firstZxid: zxid + 1n },
     typed: `${hex64(zxid + 1n)}..end`,
     findings: result.findings.filter(({ code }) => code === 'data.no-logs'),
+    createdDirectory: lacksDirectory ? serverPaths.logs : undefined,
     async stageChanges() {
       if (lacksDirectory) {
         await createLike(serverPaths.snapshots, serverPaths.logs).catch(throwFileError(serverPaths.logs))

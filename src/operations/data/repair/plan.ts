@@ -37,6 +37,8 @@ export interface RepairPlan {
   readonly leavesGap?: boolean
   /** Whether `stageChanges` writes files. */
   readonly writes: boolean
+  /** A missing directory that `stageChanges` creates. */
+  readonly createdDirectory?: string | undefined
   /** Rechecks, just before data is discarded, that the other members have it. Returns the reason if they do not. */
   readonly stillSafe?: () => Promise<string | undefined>
   /** Returns the changes. New files are written to the given directory, which does not exist yet. */

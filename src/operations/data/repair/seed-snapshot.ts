@@ -1,5 +1,6 @@
 /* Builds the snapshot of data seed in a staging directory, swaps it in, and verifies that a start loads it. */
 
+import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { AssertUnchanged } from '../../../change/files/change-lock.ts'
 import { runningRefusalAt } from '../../../change/files/guard.ts'
@@ -59,9 +60,10 @@ export async function applySeed(
     // The build may have taken a long time, so check again.
     throwIfRefused(await runningRefusalAt(location))
     await assertUnchanged()
+    const createdDirectory = existsSync(location.snapshots) ? undefined : location.snapshots
     await createLikeParent(location.snapshots)
     const changes = replacementChanges(toQuarantine, [snapshotName], join(output, 'version-2'), location.snapshots)
-    const bundle = await prepareSwap(root, 'data seed', changes, signal)
+    const bundle = await prepareSwap(root, 'data seed', changes, signal, createdDirectory)
     await applySwap(bundle)
 
     const reach = await reachOf(location, { ...options, depth: 'whole' })
