@@ -11,7 +11,7 @@ import { type MemberPlace, placeOf } from '../member-status.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
 import { isStandalone, memberKey, type Overview } from '../overview.ts'
 import { unreportedRemedy } from '../unreported-remedy.ts'
-import { CLIENT_FINDINGS, clientFinding } from './findings.ts'
+import { clientFinding } from './findings.ts'
 
 /** Limits the number of long responses that are in memory at the same time. */
 const CONCURRENCY = 4
@@ -100,7 +100,7 @@ export function unreportedFindings(what: string, reports: readonly FromMember<Re
   return reports.flatMap(({ member, unreported }) =>
     unreported.map((gap): Finding => {
       const { why, setting } = gap
-      const remedy = unreportedRemedy(gap) ?? CLIENT_FINDINGS['clients.not-told'].remedy
+      const remedy = unreportedRemedy(gap)
       const message = `cannot list the ${what} of this member: ${why}`
       return clientFinding('clients.not-told', 'warning', message, {
         member: memberKey(member),
