@@ -1,19 +1,17 @@
-import { existsSync } from 'node:fs'
 import { chmod, lchown, mkdir, rename, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { syncDirectory } from '../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 
 /**
- * Creates a missing `version-2` with the owner and mode of the data directory, so that the server can write to it. It
- * is renamed into place last, so an interruption cannot leave it with the wrong owner. Throws `stopped.output`.
+ * Creates a missing `version-2` with the owner and mode of the directory `model`, so that the server can write to it.
+ * It is renamed into place last, so an interruption cannot leave it with the wrong owner. Throws `stopped.output`.
  */
-export async function createLikeParent(directory: string): Promise<void> {
-  if (existsSync(directory)) return
+export async function createVersionDirectory(directory: string, model: string): Promise<void> {
   const parent = dirname(directory)
   const temporary = join(parent, `.zkops-${basename(directory)}`)
   try {
-    const { uid, gid, mode } = await stat(parent)
+    const { uid, gid, mode } = await stat(model)
     await mkdir(temporary, { recursive: true })
     if (process.geteuid?.() === 0) await lchown(temporary, uid, gid)
     await chmod(temporary, mode & 0o2777)

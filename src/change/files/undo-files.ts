@@ -89,14 +89,19 @@ async function restoreEntry({ target, old }: BundleEntry, directory: string): Pr
   await rename(temporaryPath, target)
 }
 
-/** Removes the directory that was created for an undone change. It stays if it has files or cannot be removed. */
-export async function removeCreatedDirectory(bundle: Bundle): Promise<void> {
+/**
+ * Removes the bundle of a change that was undone or never applied, and the directory that was created for the change.
+ * That directory stays if it has files or cannot be removed.
+ */
+export async function removeBundle(bundle: Bundle): Promise<void> {
+  await removeBundleFiles(bundle)
+  // This comes last, because a bundle cannot be undone again without its directories.
   const directory = removableDirectory(bundle)
   if (directory !== undefined) await rmdir(directory).catch(() => {})
 }
 
-/** Removes the bundle of an undone change, and the undo directory if it is then empty. */
-export async function removeBundle({ directory, id }: Bundle): Promise<void> {
+/** Also removes the undo directory if it is then empty. */
+async function removeBundleFiles({ directory, id }: Bundle): Promise<void> {
   const dir = dirname(directory)
   const removedPath = join(dir, `.${id}.removed`)
   try {

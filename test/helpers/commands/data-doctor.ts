@@ -45,7 +45,7 @@ export function sessionOwning(paths: readonly string[]): readonly Txn[] {
   ]
 }
 
-function optionsFor(dir: string, options: Partial<DoctorOptions>): DoctorOptions {
+export function optionsFor(dir: string, options: Partial<DoctorOptions>): DoctorOptions {
   const signal = new AbortController().signal
   return { dir, server: '3.8.6', jvmFlags: [EXTENDED_TYPES], peers: [], signal, progress: noProgress, ...options }
 }

@@ -4,21 +4,29 @@ import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } fro
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { removableDirectory } from '../../../src/change/files/undo-bundle.ts'
+import { examine } from '../../../src/operations/data/doctor/examine.ts'
+import { applyPlan } from '../../../src/operations/data/repair/apply.ts'
+import { planSnapshotOnly } from '../../../src/operations/data/repair/plan-snapshot-only.ts'
 import { zkops } from '../../helpers/cli/run.ts'
+import { optionsFor } from '../../helpers/commands/data-doctor.ts'
 import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
-async function repairedWithout(lost, { keepDirectory = false } = {}) {
+function volumeWithout(lost) {
   const root = scratchDirectory()
   for (const name of ['data', 'datalog']) {
     cpSync(join(FIXTURES, '3.8.6/standalone', name), join(root, name), { recursive: true })
   }
   const store = join(root, lost, 'version-2')
   rmSync(store, { recursive: true })
+  return { data: join(root, 'data'), logDir: join(root, 'datalog'), store }
+}
+
+async function repairedWithout(lost, { keepDirectory = false } = {}) {
+  const { data, logDir, store } = volumeWithout(lost)
   if (keepDirectory) mkdirSync(store)
-  const data = join(root, 'data')
   const remedy = lost === 'datalog' ? ['--remedy', 'data.no-logs', '--accept-loss', '--confirm', '0x4a..end'] : []
-  const layout = [data, '--log-dir', join(root, 'datalog'), '--server', '3.8']
+  const layout = [data, '--log-dir', logDir, '--server', '3.8']
   const { exitCode, stdout, stderr } = await zkops(['data', 'repair', ...layout, ...remedy, '--execute'])
   expect([exitCode, existsSync(store)], stdout + stderr).toEqual([0, true])
   return { data, store }
@@ -29,6 +37,19 @@ const undo = async (data) => (await zkops(['data', 'undo', data, '--execute'])).
 test('a bundle can remove no directory but a version-2', () => {
   const paths = ['/logs/version-2', '/var/empty', '/logs/version-2/..', undefined]
   expect(paths.filter((createdDirectory) => removableDirectory({ createdDirectory }))).toEqual(['/logs/version-2'])
+})
+
+test('a repair that is refused at its last check removes the directory that it created', async () => {
+  const { data, logDir, store } = volumeWithout('datalog')
+  const options = optionsFor(data, { logDir })
+  const examination = await examine(options)
+  const unchanged = async () => {
+    expect(existsSync(store)).toBe(true)
+    throw new Error('the files have changed')
+  }
+  const applying = applyPlan(planSnapshotOnly(examination, false), examination, options, { ...options, unchanged })
+  await expect(applying).rejects.toThrow('the files have changed')
+  expect(existsSync(store)).toBe(false)
 })
 
 describe('data undo', { tags: ['slow'] }, () => {

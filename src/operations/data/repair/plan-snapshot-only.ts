@@ -1,10 +1,9 @@
 /* The remedy for an only server that has lost its transaction logs. */
 
-import { chown, mkdir, stat } from 'node:fs/promises'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
+import { createVersionDirectory } from '../../../datadir/version-directory.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, reversibleStep } from '../../../support/change.ts'
-import { throwFileError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/examine.ts'
 import { movingPlan, quarantineStep, type RepairPlan, removal } from './plan.ts'
 
@@ -26,16 +25,8 @@ export function planSnapshotOnly({ start, serverPaths, result }: Examination, is
     findings: result.findings.filter(({ code }) => code === 'data.no-logs'),
     createdDirectory: lacksDirectory ? serverPaths.logs : undefined,
     async stageChanges() {
-      if (lacksDirectory) {
-        await createLike(serverPaths.snapshots, serverPaths.logs).catch(throwFileError(serverPaths.logs))
-      }
+      if (lacksDirectory) await createVersionDirectory(serverPaths.logs, serverPaths.snapshots)
       return older.map(({ file }) => removal(file))
     },
   }
-}
-
-async function createLike(model: string, directory: string): Promise<void> {
-  const { mode, uid, gid } = await stat(model)
-  await mkdir(directory, { mode, recursive: true })
-  if (process.geteuid?.() === 0) await chown(directory, uid, gid)
 }

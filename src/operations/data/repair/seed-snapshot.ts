@@ -1,14 +1,14 @@
 /* Builds the snapshot of data seed in a staging directory, swaps it in, and verifies that a start loads it. */
 
 import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import type { AssertUnchanged } from '../../../change/files/change-lock.ts'
 import { runningRefusalAt } from '../../../change/files/guard.ts'
 import { prepareSwap } from '../../../change/files/prepare-swap.ts'
 import { applySwap } from '../../../change/files/swap-files.ts'
 import { undoCommand } from '../../../change/files/undo-bundle.ts'
 import { reachOf } from '../../../datadir/startup/reach.ts'
-import { createLikeParent } from '../../../datadir/version-directory.ts'
+import { createVersionDirectory } from '../../../datadir/version-directory.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Applied, type Change, type Plan, throwIfRefused } from '../../../support/change.ts'
@@ -61,7 +61,7 @@ export async function applySeed(
     throwIfRefused(await runningRefusalAt(location))
     await assertUnchanged()
     const createdDirectory = existsSync(location.snapshots) ? undefined : location.snapshots
-    await createLikeParent(location.snapshots)
+    if (createdDirectory !== undefined) await createVersionDirectory(createdDirectory, dirname(createdDirectory))
     const changes = replacementChanges(toQuarantine, [snapshotName], join(output, 'version-2'), location.snapshots)
     const bundle = await prepareSwap(root, 'data seed', changes, signal, createdDirectory)
     await applySwap(bundle)

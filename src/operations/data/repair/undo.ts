@@ -15,7 +15,7 @@ import {
   UNDO_DIRECTORY,
   undoCommand,
 } from '../../../change/files/undo-bundle.ts'
-import { removeBundle, removeCreatedDirectory, undoObstacle, undoSwap } from '../../../change/files/undo-files.ts'
+import { removeBundle, undoObstacle, undoSwap } from '../../../change/files/undo-files.ts'
 import { bundleState, findChangedSibling } from '../../../change/files/undo-state.ts'
 import {
   emptyPlan,
@@ -151,11 +151,7 @@ async function applyUndo(bundle: Bundle) {
   const { state } = await bundleState(bundle)
   const isRestored = state === 'old'
   // After a failed undo, the bundle may have the only copy of an original, so it is removed only on success.
-  if (isRestored) {
-    await removeBundle(bundle)
-    // This comes last, because a bundle cannot be undone again without its directories.
-    await removeCreatedDirectory(bundle)
-  }
+  if (isRestored) await removeBundle(bundle)
   const detail = isRestored
     ? `the SHA-256 checksums match the originals (${plural(bundle.entries.length, 'file')})`
     : `a file differs from its original, which remains in ${bundle.directory}`
