@@ -95,7 +95,8 @@ test.each(sampled(['log dump', 'log verify', 'data ls', 'epoch show', 'snapshot 
     cpSync(EMPTY_SNAPSHOT, join(member.dataDir, 'version-2/snapshot.0'))
     const { exitCode, stderr } = await member.run(line.split(' '))
     expect(exitCode, stderr).toBeLessThan(2)
-    expect(member.calls).toBe(3)
+    // After the survey, the listing and the transfer, the doctor also asks whether the server's ports are free.
+    expect(member.calls).toBe(line === 'data doctor' ? 4 : 3)
   },
 )
 
