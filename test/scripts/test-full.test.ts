@@ -43,7 +43,9 @@ function run(
   ...args: string[]
 ): { status: number | null; stdout: string; stderr: string; ran: string[] } {
   const command = ['--import', 'tsx', join(ROOT, 'scripts/test-full/main.ts'), ...args]
-  const { status, stdout, stderr } = spawnSync(process.execPath, command, { cwd: root, encoding: 'utf8' })
+  // The variable would override the single worker, on which the order of the files depends.
+  const env = { ...process.env, VITEST_MAX_WORKERS: undefined }
+  const { status, stdout, stderr } = spawnSync(process.execPath, command, { cwd: root, env, encoding: 'utf8' })
   return { status, stdout, stderr, ran: stdout.match(/^\w+ \w+(?=\.test\.mjs \()/gm) ?? [] }
 }
 
