@@ -4,7 +4,7 @@
  */
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { diagnose } from '../../../src/operations/data/doctor/doctor.ts'
@@ -169,13 +169,20 @@ describe.each([...VERSIONS])('%s', (version) => {
       if (!lossless || tookLog(repair) || one.flags.length > 0) continue
       expect([one.name, real[i]!.lastZxid], code).toEqual([one.name, intact[one.role].lastZxid])
     }
-    for (const { one, undo, before } of repaired) {
+    for (const { code, one, undo, before } of repaired) {
       const { exitCode, stderr } = await paste(`${undo} --execute --json`)
       expect(exitCode, `${one.name}: ${stderr}`).toBe(0)
-      expectSame(fileStates(one.dataDir), before, one.name)
+      const comparable = (states) => (code === 'data.no-logs' ? withoutLogDirTime(states, one) : states)
+      expectSame(comparable(fileStates(one.dataDir)), comparable(before), one.name)
     }
   })
 })
+
+/** An undo that removes a created version-2 does not restore the modification time of dataLogDir itself. */
+function withoutLogDirTime(states, { dataDir, logDir }) {
+  const prefix = `${relative(dataDir, logDir)} directory `
+  return states.map((state) => (state.line.startsWith(prefix) ? { ...state, mtimeMs: 0 } : state))
+}
 
 async function intactOf(version: string) {
   const of = async (role: StartCase['role'], fixture: string) => {
