@@ -8,6 +8,7 @@ import {
   type ElectionMember,
   electionOf,
   electorateOf,
+  isRead,
   lastZxidOf,
   latestFirst,
   withStarted,
@@ -23,7 +24,10 @@ import type { MemberSite } from './member-site.ts'
 
 const CHECK = 'the member with the latest data started first'
 
-/** The members that form the first quorum, and what their election could lose. Pure. */
+const unreadLoss = ({ id, data }: ElectionMember): string =>
+  `writes that only server ${id} has, whose files were not read (${data})`
+
+/** The members that form the first quorum, and what their election could lose. Every voter must have been read. Pure. */
 export function firstQuorum(before: Election): {
   readonly members: readonly ElectionMember[]
   readonly loss: string | undefined
@@ -36,6 +40,8 @@ export function firstQuorum(before: Election): {
     election = withStarted(election, [voter])
     if (canElect(election)) break
   }
+  const unread = voters.filter((voter) => !isRead(voter))
+  if (unread.length > 0) return { members, loss: unread.map(unreadLoss).join(', and ') }
   const last = members.at(-1)
   return { members, loss: last === undefined ? undefined : lossOf(judgeStart(election, last.id)) }
 }
@@ -69,11 +75,6 @@ export async function startInOrder(
   const others = sites.filter((site) => !first.includes(site))
   await startServers(first, work, mayRun)
   await startServers(others, work, mayRun)
-
-  const unread = readings.flatMap(({ id, data }) =>
-    typeof data === 'string' ? `server ${id} was not read: ${data}` : [],
-  )
-  if (unread.length > 0) return [{ check: CHECK, ok: null, detail: unread.join('; ') }]
   return [{ check: CHECK, ok: true, detail: `the first quorum included server ${members[0]!.id}` }]
 }
 

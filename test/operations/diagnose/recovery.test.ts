@@ -179,6 +179,15 @@ test('without exec, the order of the starts is decided before any of them', () =
   expect(recoveryOf([DOWN, LEADER, FOLLOWER], undefined, byHand)[0].manual).not.toContain('highest zxid')
 })
 
+test('the recovery claims no order of the starts while the files of a stopped member are unread', () => {
+  const [first] = recoveryOf([at(DOWN, 5n), at(DOWN, 6n), DOWN])
+  expect(first.command).toBe('zkops data repair --member 2')
+  expect(first.why).toContain('the order of the starts is unknown, because the files of server 3 were not read')
+  expect(first.why).not.toContain('latest data')
+  expect(recoveryOf([DOWN, DOWN, DOWN])[0].why).toContain('the order of the starts is unknown')
+  expect(recoveryOf([at(DOWN, 5n), at(DOWN, 6n), at(DOWN, 7n)])[0].why).toContain('it has the latest data')
+})
+
 test('the reader of a bundle gets no command for the own machine', () => {
   const steps = recoveryOf(...SPLIT, { collected: undefined, target: undefined, bundleFlags: ' --ensemble prod' })
   expect(steps.flatMap(({ command }) => command ?? [])).toEqual([])

@@ -199,6 +199,9 @@ test('after an undo, the first quorum includes the latest data, or is not starte
   const { members, loss } = quorumOf(member(1, 5n), member(2, 6n), member(3, 9n))
   expect([members.map(({ id }) => id), loss]).toEqual([[3, 2], undefined])
   expect(quorumOf(member(1, 5n), member(2, 6n, 2n), member(3, 9n)).loss).toContain('server 3 has up to 0x9')
+  expect(quorumOf(member(1, 5n), member(2, 5n), { ...member(3, 9n), data: 'no route' }).loss).toBe(
+    'writes that only server 3 has, whose files were not read (no route)',
+  )
 })
 
 test.each([

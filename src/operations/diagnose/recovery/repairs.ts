@@ -48,26 +48,32 @@ export function repairSteps(members: readonly MemberFacts[], hasLeader: boolean,
   const stepsOf = (member: MemberFacts): readonly Step[] =>
     repairOf(member, evidence).map((step) => resolving(step, endedByRepair(member)))
 
-  if (latestMember?.lastZxid === undefined) {
-    const steps = inStartOrder.flatMap(stepsOf)
-    return !hasLeader && startsSeveralByHand(members, steps, evidence) ? [startOrderStep, ...steps] : steps
-  }
-
   const runningHasLatest = members.some(
-    ({ condition, lastZxid }) => condition !== 'down' && lastZxid === latestMember.lastZxid,
+    ({ condition, lastZxid }) => condition !== 'down' && lastZxid === latestMember?.lastZxid,
   )
-  if (runningHasLatest) return inStartOrder.flatMap(stepsOf)
+  const firstMember = latestMember?.lastZxid === undefined || runningHasLatest ? undefined : latestMember
+  const firstSteps = firstMember === undefined ? [] : stepsOf(firstMember)
+  const otherSteps = inStartOrder.filter((member) => member !== firstMember).flatMap(stepsOf)
 
-  const reason = `; it has the latest data (${hex64(latestMember.lastZxid)}), so it starts first`
-  const firstSteps = stepsOf(latestMember).map((step) => ({ ...step, why: step.why + reason }))
-  return [...firstSteps, ...inStartOrder.filter((member) => member !== latestMember).flatMap(stepsOf)]
+  const stoppedMembers = members.filter(({ condition }) => condition === 'down')
+  const unread = stoppedMembers.filter(({ lastZxid, hasData }) => lastZxid === undefined && hasData !== false)
+  const isOrderUnknown = !hasLeader && stoppedMembers.length > 1 && unread.length > 0
+  if (isOrderUnknown) return withUnknownOrder([...firstSteps, ...otherSteps], unread, evidence)
+
+  const withReason = (step: Step): Step => ({
+    ...step,
+    why: `${step.why}; it has the latest data (${hex64(firstMember!.lastZxid!)}), so it starts first`,
+  })
+  return [...firstSteps.map(withReason), ...otherSteps]
 }
 
-/** If no zxid is known, an operator who starts several members by hand has to compare their data first. */
-function startsSeveralByHand(members: readonly MemberFacts[], steps: readonly Step[], evidence: Evidence): boolean {
+/** An operator who starts members by hand has to compare their data first. A repair reads the files again itself. */
+function withUnknownOrder(steps: readonly Step[], unread: readonly MemberFacts[], evidence: Evidence): readonly Step[] {
   const isByHand = !hasHostAccess(evidence) || steps.some(({ manual }) => manual !== undefined)
-  const areSeveralDown = members.filter(({ condition }) => condition === 'down').length > 1
-  return isByHand && areSeveralDown
+  if (isByHand) return [startOrderStep, ...steps]
+  const names = unread.map(({ name }) => name).join(' and ')
+  const note = `; the order of the starts is unknown, because the files of ${names} were not read`
+  return steps.map((step, i) => (i === 0 ? { ...step, why: step.why + note } : step))
 }
 
 /** Intact members with the latest data complete the quorum, against which the others are then repaired. */
