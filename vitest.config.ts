@@ -64,6 +64,9 @@ const common = {
     // A command without a target must reach neither the servers of other tests nor those of the developer.
     ZKOPS_NO_LOCAL: '1',
     ZKOPS_CONNECT: '',
+    // The contexts of the developer must be neither used nor shown.
+    KUBECONFIG: '/dev/null',
+    DOCKER_CONTEXT: 'none-in-tests',
     MAVEN_OPTS: `${process.env.MAVEN_OPTS ?? ''} -XX:TieredStopAtLevel=1`,
   },
 }

@@ -32,9 +32,9 @@ const CONTAINER_EXEC = /\sexec\s/
 /** Hashes the working `exec` commands that relay queries or enter a container. Undefined if there are none. */
 function routeOf({ servers }: Target): string | undefined {
   const commands = new Set<string | null>()
-  for (const { exec, execProblem, via } of servers) {
+  for (const { exec, unpinnedExec, execProblem, via } of servers) {
     const isBehindExec = via === 'exec' || CONTAINER_EXEC.test(exec ?? '')
-    if (isBehindExec && execProblem === undefined) commands.add(exec)
+    if (isBehindExec && execProblem === undefined) commands.add(unpinnedExec ?? exec)
   }
   if (commands.size === 0) return undefined
   return sha256([...commands].sort().join('\n')).slice(0, ROUTE_HASH_LENGTH)

@@ -9,6 +9,7 @@ import { quoted } from '../../support/shell-words.ts'
 import type { Address } from './connect.ts'
 import { type CredentialOptions, type Credentials, credentialFlags } from './credentials.ts'
 import type { InventoryBackup, InventoryEnsemble, InventoryServer, RawEnsemble, Via } from './inventory.ts'
+import type { Scope } from './scope.ts'
 
 export type { Environment, TargetAuth } from './credentials.ts'
 
@@ -17,7 +18,10 @@ export type TargetServer = InventoryServer
 /** An ensemble that was found from this host or from one address. */
 export interface HostSource {
   readonly kind: 'host'
+  /** It names the context and namespace, if the address has any. */
   readonly address: HostAddress
+  /** The address before they were added. */
+  readonly typedAddress?: HostAddress
   readonly sudo: boolean
   /** Identifies the named server in journals and health states, as the path of an inventory does. */
   readonly place: string
@@ -40,6 +44,10 @@ export interface Target extends Credentials, Pick<InventoryEnsemble, 'thresholds
     | HostSource
   /** The members that are known before connecting. Empty for a connect string. */
   readonly servers: readonly TargetServer[]
+  /** Where kubectl or docker finds the members, as a phrase such as "context prod, namespace zk". */
+  readonly scope?: string
+  /** The same as values. Undefined if no member is reached through one of these tools. */
+  readonly scopes?: readonly Scope[]
   /** Ids of servers whose client port is unknown and was copied from another member. */
   readonly guessed?: ReadonlySet<number>
   /** The addresses to contact first. Never empty. These are TLS ports if `tls` is not null. */

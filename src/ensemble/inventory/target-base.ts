@@ -11,6 +11,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { withPaths } from './absolute-paths.ts'
 import { findInventory, INVENTORY_NAME } from './find.ts'
+import { withPinnedScope } from './pin-scope.ts'
 import type { Inventory } from './read.ts'
 import type { SearchContext } from './search-context.ts'
 
@@ -25,7 +26,9 @@ interface FoundBase {
 
 export async function findBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
   const foundBase = await selectedBase(options, search)
-  if (!options.sudo || foundBase.base.source.kind === 'host') return foundBase
+  if (!options.sudo || foundBase.base.source.kind === 'host') {
+    return { ...foundBase, base: await withPinnedScope(foundBase.base) }
+  }
   throw new ZkopsError('usage', '--sudo applies only to the server of this host, or to an address such as ssh://HOST', {
     hint: 'For an ensemble in zkops.yaml, put sudo into its exec, or run "zkops init ADDRESS --sudo" again.',
   })

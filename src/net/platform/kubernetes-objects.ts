@@ -67,5 +67,6 @@ export interface StatefulSet {
 
 /** The output of `kubectl config view --minify`. */
 export interface KubeConfig {
+  readonly clusters?: readonly { readonly cluster?: { readonly server?: string } }[]
   readonly contexts?: readonly { readonly name?: string; readonly context?: { readonly namespace?: string } }[]
 }

@@ -83,7 +83,7 @@ describe.runIf(HAS_COMPOSE)('with the real clients', () => {
     ])
   })
 
-  test('members that respond cost no process', async () => {
+  test('members that respond cost no query of the engine', async () => {
     const { cwd, ports, shell, check } = await stoppedContainers()
     writeFileSync(join(cwd, 'recorder'), 'echo "$2" >>calls\n')
     const fields = { exec: 'sh recorder docker exec -i prod-zk{id}-1 sh -c' }
@@ -96,6 +96,6 @@ describe.runIf(HAS_COMPOSE)('with the real clients', () => {
     await check(fields, '--no-local')
     await using _third = await serve(3)
     await check(fields, '--no-local')
-    expect(await shell('cat calls')).toBe('container\n')
+    expect(await shell('cat calls')).toBe('context\ncontainer\ncontext\n')
   })
 })
