@@ -1,5 +1,5 @@
 /* The addresses of --connect that name a server's host, container or pod instead of its client port. */
-import { ZkopsError } from './errors.ts'
+import { attempt, ZkopsError } from './errors.ts'
 
 /** `config` selects one of several servers on a host. */
 export type HostAddress =
@@ -20,12 +20,17 @@ export interface SshAddress {
 export interface ContainerAddress {
   readonly scheme: 'docker' | 'podman'
   readonly name: string
+  /** Only Docker has contexts. */
+  readonly context?: string | undefined
 }
 
 export interface PodAddress {
   readonly scheme: 'kubectl'
   readonly namespace?: string | undefined
+  /** The user may also name a StatefulSet. */
   readonly pod: string
+  readonly context?: string | undefined
+  readonly container?: string | undefined
 }
 
 export const THIS_HOST = 'local://'
@@ -46,11 +51,52 @@ const FORMS = {
     'ssh://[USER@]HOST[:PORT]',
     String.raw`(?:(?<user>\w[\w.@-]*)@)?${SSH_HOST}(?::(?<port>\d+))?${OPTIONAL_CONFIG_PATH}`,
   ],
-  docker: ['docker://NAME', `(?<name>${NAME})/?`],
+  docker: ['docker://NAME[?context=NAME]', `(?<name>${NAME})/?`],
   podman: ['podman://NAME', `(?<name>${NAME})/?`],
   // kubectl's own prefixes `pod/` and `pods/` are accepted, and the lookahead keeps them from being a namespace.
-  kubectl: ['kubectl://[NAMESPACE/]POD', `(?:(?!pods?/)(?<namespace>${NAME})/)?(?:pods?/)?(?<pod>${NAME})/?`],
+  kubectl: [
+    'kubectl://[NAMESPACE/]POD[?context=NAME&container=NAME]',
+    `(?:(?!pods?/)(?<namespace>${NAME})/)?(?:pods?/)?(?<pod>${NAME})/?`,
+  ],
 } as const
+
+type Query = Pick<PodAddress, 'context' | 'container'>
+
+/** The name of a context is free text, such as an ARN. Braces would be placeholders in `exec`. */
+const CONTEXT = /^(?!-)[^\p{Cc}{}]+$/u
+/** The parameters after `?`, with the pattern of each value. */
+const PARAMETERS: Readonly<Partial<Record<HostAddress['scheme'], ReadonlyMap<string, RegExp>>>> = {
+  docker: new Map([['context', CONTEXT]]),
+  kubectl: new Map([
+    ['context', CONTEXT],
+    ['container', new RegExp(`^${NAME}$`)],
+  ]),
+}
+
+/** Undefined if a parameter is unknown, repeated or invalid. Values may be percent-encoded. */
+function parseQuery(text: string, parameters: ReadonlyMap<string, RegExp>): Query | undefined {
+  const values = new Map<string, string>()
+  for (const pair of text.split('&')) {
+    const [, key = '', encoded = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? []
+    const value = attempt(() => decodeURIComponent(encoded)) ?? ''
+    if (values.has(key) || !parameters.get(key)?.test(value)) return undefined
+    values.set(key, value)
+  }
+  return Object.fromEntries(values)
+}
+
+function queryText({ context, container }: Query): string {
+  const encode = (value: string): string => value.replace(/[^\w.:@/-]+/gu, encodeURIComponent)
+  const pairs = Object.entries({ context, container }).flatMap(([key, value]) =>
+    value ? `${key}=${encode(value)}` : [],
+  )
+  return pairs.length === 0 ? '' : `?${pairs.join('&')}`
+}
+
+export function withoutQuery(address: HostAddress): HostAddress {
+  const { context, container, ...rest } = address as HostAddress & Query
+  return rest
+}
 
 /** Matches `USER:PASSWORD@`, but not `HOST:PORT/` followed by a path that contains `@`. */
 const USER_WITH_PASSWORD = /^[^/@[]*:(?!\d+\/).*@/s
@@ -65,16 +111,20 @@ export function parseHostAddress(input: string): HostAddress {
   if (afterScheme.length > MAX_LENGTH) {
     throw new ZkopsError('usage', `invalid address: it exceeds ${MAX_LENGTH} characters`)
   }
-  if (USER_WITH_PASSWORD.test(afterScheme)) {
+  const parameters = PARAMETERS[scheme]
+  // A question mark may be part of the path of a zoo.cfg, so only a scheme with parameters is split at it.
+  const [location = '', queryPart] = parameters === undefined ? [afterScheme] : afterScheme.split(/\?(.*)/s)
+  if (USER_WITH_PASSWORD.test(location)) {
     throw new ZkopsError('usage', 'invalid address: a password is not accepted before the host', {
       hint: 'Log in with an ssh key or agent.',
     })
   }
 
-  const parts = new RegExp(`^${pattern}$`).exec(afterScheme)?.groups
+  const parts = new RegExp(`^${pattern}$`).exec(location)?.groups
+  const query = queryPart === undefined ? {} : parseQuery(queryPart, parameters!)
   const port = parts?.port === undefined ? undefined : Number(parts.port)
   const isPortOutOfRange = port !== undefined && (port === 0 || port > MAX_PORT)
-  if (parts === undefined || isPortOutOfRange) {
+  if (parts === undefined || query === undefined || isPortOutOfRange) {
     throw new ZkopsError('usage', `invalid address "${input}": expected ${syntax}`, {
       hint: 'Name one member. zkops finds the others.',
     })
@@ -84,7 +134,7 @@ export function parseHostAddress(input: string): HostAddress {
   const { user, host, ipv6, config, name, namespace, pod } = parts
   if (scheme === 'local') return { scheme, config }
   if (scheme === 'ssh') return { scheme, user, host: (host ?? ipv6)!, port, config }
-  return scheme === 'kubectl' ? { scheme, namespace, pod: pod! } : { scheme, name: name! }
+  return scheme === 'kubectl' ? { scheme, namespace, pod: pod!, ...query } : { scheme, name: name!, ...query }
 }
 
 export function hostAddressText(address: HostAddress): string {
@@ -98,9 +148,9 @@ export function hostAddressText(address: HostAddress): string {
       return `ssh://${user}${host}${port}${address.config ?? ''}`
     }
     case 'kubectl':
-      return `kubectl://${address.namespace === undefined ? '' : `${address.namespace}/`}${address.pod}`
+      return `kubectl://${address.namespace === undefined ? '' : `${address.namespace}/`}${address.pod}${queryText(address)}`
     default:
-      return `${address.scheme}://${address.name}`
+      return `${address.scheme}://${address.name}${queryText(address)}`
   }
 }
 

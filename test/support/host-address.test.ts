@@ -12,6 +12,12 @@ test.each([
   ['podman://shop_zk_1', { scheme: 'podman', name: 'shop_zk_1' }],
   ['kubectl://pod/zk-0', { scheme: 'kubectl', pod: 'zk-0' }],
   ['kubectl://prod/zk-0', { scheme: 'kubectl', namespace: 'prod', pod: 'zk-0' }],
+  ['docker://zk?context=prod', { scheme: 'docker', name: 'zk', context: 'prod' }],
+  [
+    'kubectl://zk-0?container=server&context=arn:aws:eks:eu:1:cluster/me@a%20b',
+    { scheme: 'kubectl', pod: 'zk-0', context: 'arn:aws:eks:eu:1:cluster/me@a b', container: 'server' },
+  ],
+  ['ssh://zk1/a?context=b', { scheme: 'ssh', host: 'zk1', config: '/a?context=b' }],
 ])('parses %s', (text, address) => {
   expect(parseHostAddress(text)).toEqual(address)
 })
@@ -21,6 +27,18 @@ test.each([
     (rest) => `ssh://${rest}`,
   ),
   ...['docker://--privileged', 'docker://a b', 'kubectl://a/b/c', 'local://zoo.cfg'],
+  ...['docker://zk?container=a', 'podman://zk?context=a'],
+  ...[
+    '',
+    'context=',
+    'context=-a',
+    'context=%',
+    'context=a%0A',
+    'context={id}',
+    'context=a&context=b',
+    'container=a b',
+    'user=a',
+  ].map((query) => `kubectl://zk-0?${query}`),
 ])('rejects %s', (text) => {
   expect(() => parseHostAddress(text)).toThrow(/^invalid address .*: expected/)
 })
@@ -45,6 +63,15 @@ test('whatever is accepted has only plain words, and survives a round trip', () 
     for (const word of words) expect(String(word)).toMatch(/^(?!-)[\w.@:-]+$/)
   })
   fc.assert(property, { seed: 94, numRuns: 2000 })
+})
+
+test('the name of a context survives a round trip', () => {
+  const name = fc.string({ unit: fc.constantFrom(...'a-:/@ %&?=#+é😀'), maxLength: 8 }).map((rest) => `c${rest}`)
+  const property = fc.property(name, (context) => {
+    const address = { scheme: 'kubectl', namespace: 'zk', pod: 'zk-0', context, container: 'server' } as const
+    expect(parseHostAddress(hostAddressText(address))).toEqual(address)
+  })
+  fc.assert(property, { seed: 94, numRuns: 300 })
 })
 
 test('a path is never combined with an address or --sudo', () => {

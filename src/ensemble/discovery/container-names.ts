@@ -4,6 +4,9 @@
  */
 
 import type { InspectedContainer } from '../../net/platform/container-state.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { type ContainerAddress, hostAddressText } from '../../support/host-address.ts'
+import { quoted } from '../../support/shell-words.ts'
 import { isPlainHost } from '../network/script.ts'
 import { firstLabel } from './member-id.ts'
 
@@ -25,14 +28,23 @@ const labelOf = ({ Config }: ListedContainer, key: string): string | undefined =
 /** A container of `docker compose run` has the labels of its service, but is not a member. */
 const isOneOff = (container: ListedContainer): boolean => labelOf(container, 'oneoff') === 'True'
 
-/** The container of that name or id, or else the only one of a Compose service of that name. */
-export function containerNamed(name: string, containers: readonly ListedContainer[]): ListedContainer | undefined {
+/** The container of that name or id, or else the only one of a Compose service of that name. Throws `usage` for several. */
+export function containerNamed(
+  address: ContainerAddress,
+  containers: readonly ListedContainer[],
+): ListedContainer | undefined {
+  const { name } = address
   const matches = firstNonEmpty([
     containers.filter((container) => nameOf(container) === name),
     containers.filter(({ Id }) => Id?.startsWith(name)),
     containers.filter((container) => labelOf(container, 'service') === name && !isOneOff(container)),
   ])
-  return matches.length === 1 ? matches[0] : undefined
+  if (matches.length < 2) return matches[0]
+
+  const lines = matches.map((match) => `  --connect ${quoted(hostAddressText({ ...address, name: nameOf(match) }))}`)
+  throw new ZkopsError('usage', `the name ${name} matches ${matches.length} containers`, {
+    hint: ['Pass one of these:', ...lines.sort()].join('\n'),
+  })
 }
 
 /**

@@ -4,15 +4,17 @@ import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { runWithin } from '../../net/platform/ask.ts'
 import { containerOf } from '../../net/platform/container.ts'
+import { readScope } from '../../net/platform/read-scope.ts'
 import { utf8 } from '../../net/remote/frame.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { attempt } from '../../support/errors.ts'
 import type { ContainerAddress } from '../../support/host-address.ts'
+import { quoted } from '../../support/shell-words.ts'
 import { isThisMachine } from '../member-host.ts'
 import { askNamed, askPeer, executorOf } from './ask.ts'
 import { containerNamed, containersFor, type ListedContainer, nameOf } from './container-names.ts'
 import { findMembers, namedServer } from './members.ts'
-import type { Discovery, Reach, Search, Way } from './model.ts'
+import type { Discovery, Pinned, Reach, Search, Way } from './model.ts'
 
 /** The output for this many containers stays within the size limit of a query. */
 const INSPECTED_AT_ONCE = 100
@@ -32,14 +34,26 @@ async function listContainers(way: Way, { timeoutMs, signal }: Search): Promise<
   return containers
 }
 
-export async function discoverContainers(address: ContainerAddress, search: Search): Promise<Discovery> {
-  const wayTo = (name: string): Way => ({
-    name: `${address.scheme}://${name}`,
-    exec: `${search.sudo ? 'sudo -n ' : ''}${address.scheme} exec -i ${name} sh -c`,
-    host: name,
-  })
+function wayOf({ scheme, name, context }: ContainerAddress, { sudo }: Search): Way {
+  const execWith = (options: string): string => `${sudo ? 'sudo -n ' : ''}${scheme}${options} exec -i ${name} sh -c`
+  const exec = execWith(context === undefined ? '' : ` --context ${quoted(context)}`)
+  return { name: `${scheme}://${name}`, exec, unpinnedExec: execWith(''), host: name }
+}
+
+/** Adds Docker's current context to an address that names none. */
+async function pinContext(address: ContainerAddress, search: Search): Promise<Pinned<ContainerAddress> | undefined> {
+  if (address.scheme !== 'docker') return undefined
+  const run = runWithin({ timeoutMs: execTimeoutMs(search.timeoutMs), signal: search.signal })
+  const { scope } = await readScope(containerOf(executorOf(wayOf(address, search)))!, run)
+  return { address: { ...address, context: address.context ?? scope.context }, scope }
+}
+
+export async function discoverContainers(typedAddress: ContainerAddress, search: Search): Promise<Discovery> {
+  const pinned = await pinContext(typedAddress, search)
+  const address = pinned?.address ?? typedAddress
+  const wayTo = (name: string): Way => wayOf({ ...address, name }, search)
   const containers = await listContainers(wayTo(address.name), search)
-  const origin = containerNamed(address.name, containers)
+  const origin = containerNamed(typedAddress, containers)
   const inspectedName = origin === undefined ? '' : nameOf(origin)
   const way = wayTo(inspectedName || address.name)
   const named = namedServer(address, way, await askNamed(way, search))
@@ -59,5 +73,5 @@ export async function discoverContainers(address: ContainerAddress, search: Sear
     return { kind: 'refuted', why: `server ${id} is not confirmed: no container beside ${way.host} has its myid` }
   }
 
-  return { ownId: named.id, members: await findMembers(named, reachPeer), via: 'exec' }
+  return { ownId: named.id, members: await findMembers(named, reachPeer), via: 'exec', pinned }
 }

@@ -2,8 +2,9 @@
 import { hostname } from 'node:os'
 import { baseOfEnsemble, type TargetBase } from '../../config/inventory/build-target.ts'
 import { inventoryEnsemble, type RawEnsemble, type RawServer } from '../../config/inventory/inventory.ts'
+import { scopeFields } from '../../config/inventory/scope.ts'
 import { hostKind } from '../../config/topology.ts'
-import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
+import { type HostAddress, hostAddressText, withoutQuery } from '../../support/host-address.ts'
 import type { Discovery, FoundMember, Way } from './model.ts'
 
 /**
@@ -45,7 +46,9 @@ function ensembleName(address: HostAddress): string {
 }
 
 /** Builds the target of a command as if the discovered members were listed in an inventory. */
-export function baseOfDiscovery(discovery: Discovery, address: HostAddress, sudo: boolean): TargetBase {
+export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress, sudo: boolean): TargetBase {
+  const { pinned } = discovery
+  const address = pinned?.address ?? typedAddress
   const { members, ownId, via, sharedExec } = discovery
   const servers = members.map((member) => toInventoryServer(member, discovery))
   const entry: RawEnsemble = { servers, via, exec: sharedExec ?? null }
@@ -63,13 +66,28 @@ export function baseOfDiscovery(discovery: Discovery, address: HostAddress, sudo
 
   // `place` identifies the server in journals and health states. It omits the user and has the dataDir as its path, so
   // that it is the same for every user, whether or not the address named the zoo.cfg.
-  const place = hostAddressText({ ...address, user: undefined, config: ownServer?.dataDir } as HostAddress)
+  const place = hostAddressText({
+    ...withoutQuery(typedAddress),
+    user: undefined,
+    config: ownServer?.dataDir,
+  } as HostAddress)
   return {
     ...target,
-    source: { kind: 'host', address, sudo, place, ownId, isRunning: ownServer?.process !== undefined, entry },
+    ...(pinned && scopeFields([pinned.scope])),
+    source: {
+      kind: 'host',
+      address,
+      typedAddress,
+      sudo,
+      place,
+      ownId,
+      isRunning: ownServer?.process !== undefined,
+      entry,
+    },
     servers: target.servers.map((listedServer, i) => {
       const { reach } = members[i]!
-      return 'why' in reach ? { ...listedServer, execProblem: reach.why } : listedServer
+      if ('why' in reach) return { ...listedServer, execProblem: reach.why }
+      return pinned && 'way' in reach ? { ...listedServer, unpinnedExec: reach.way.unpinnedExec } : listedServer
     }),
     guessed: new Set(membersWithGuessedPort.map((member) => member.entry.id)),
     executor: sharedExec === undefined ? undefined : { exec: sharedExec, via },

@@ -1,6 +1,8 @@
 /* What the platforms have in common: each finds the server that an address names, and the ways to its peers. */
 import type { Via } from '../../config/inventory/inventory.ts'
+import type { Scope } from '../../config/inventory/scope.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
+import type { HostAddress } from '../../support/host-address.ts'
 import type { Sighted } from './member-id.ts'
 
 export interface Search {
@@ -16,6 +18,8 @@ export interface Way {
   /** Its address, for messages. */
   readonly name: string
   readonly exec: string
+  /** `exec` without the context and the container. */
+  readonly unpinnedExec?: string | undefined
   /** The values of the placeholders in `exec`. */
   readonly host: string
   readonly pod?: string | undefined
@@ -42,7 +46,14 @@ export interface FoundMember {
   readonly reach: Reach
 }
 
+/** An address with the context and namespace that were current when it was read. */
+export interface Pinned<Address extends HostAddress = HostAddress> {
+  readonly address: Address
+  readonly scope: Scope
+}
+
 export interface Discovery {
+  readonly pinned?: Pinned | undefined
   /** The id of the server that the address names. Undefined if this user cannot tell. */
   readonly ownId: number | undefined
   readonly members: readonly FoundMember[]

@@ -34,6 +34,7 @@ export interface PodContainer {
   readonly name: string
   readonly command?: readonly string[]
   readonly env?: readonly { readonly name: string; readonly value?: string }[]
+  readonly ports?: readonly { readonly containerPort: number }[]
   readonly readinessProbe?: object
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[]
 }
@@ -57,6 +58,7 @@ export interface StatefulSet {
   readonly metadata?: Metadata
   readonly spec?: {
     readonly replicas?: number
+    readonly serviceName?: string
     readonly ordinals?: { readonly start?: number }
     readonly podManagementPolicy?: string
     readonly updateStrategy?: { readonly type?: string }

@@ -45,10 +45,12 @@ function missingOptions({ tool, context, namespace }: Scope, options: string, re
 function pinCalls(text: string, scope: Scope, from: number = 0): string {
   return text.replace(CALLS[scope.tool], (call: string, options: string, rest: string, offset: number) => {
     const words = missingOptions(scope, options, rest)
-    // One pair of quotes would not survive a second shell.
-    const isSplitAgain = /\bssh\s|['"]/.test(text.slice(0, offset))
-    if (offset < from || (isSplitAgain && !words.every((word) => PLAIN_WORD.test(word)))) return call
-    return [call, ...words.map(quoted)].join(' ')
+    const before = text.slice(0, offset)
+    // Inside the quotes of a script, no quoting is right for every shell around it.
+    const isUnquotable = /['"]/.test(before) && !words.every((word) => PLAIN_WORD.test(word))
+    if (offset < from || isUnquotable) return call
+    const isSplitAgain = /\bssh\s/.test(before)
+    return [call, ...words.map((word) => quoted(isSplitAgain ? quoted(word) : word))].join(' ')
   })
 }
 

@@ -8,7 +8,7 @@ import type { Executor, MemberCommand } from '../remote/command.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
 import { objectIn, runWithin } from './ask.ts'
 import { type Container, containerOf } from './container.ts'
-import type { KubeConfig, Pod, StatefulSet } from './kubernetes-objects.ts'
+import type { Pod, StatefulSet } from './kubernetes-objects.ts'
 import { containerName } from './pod-state.ts'
 import { containerIn, type DataPaths, keepsData } from './pod-volumes.ts'
 
@@ -123,23 +123,16 @@ export async function findPodSet(container: Container, signal: AbortSignal): Pro
   if (name === undefined) return undefined
   const [object] = await objectsFrom<StatefulSet>(container.command('get', 'statefulset', name, ...GET_OPTIONS), signal)
   if (object?.spec?.template === undefined) return undefined
-  const view = container.command('config', 'view', '--minify', '-o', 'json')
-  // Inside a cluster, kubectl has no context.
-  const [config = {}] = await objectsFrom<KubeConfig>(view, signal).catch(() => [])
-  return withPods(setAccess(container, object, config), object, signal)
+  return withPods(setAccess(container, object), object, signal)
 }
 
 type SetAccess = Pick<PodSet, 'name' | 'container' | 'kubectl'>
 
-/** The commands name the context and namespace, because the kubeconfig may be switched before they run. */
-export function setAccess(container: Container, { metadata, spec }: StatefulSet, config: KubeConfig): SetAccess {
-  const scope = Object.entries({ context: config.contexts?.[0]?.name, namespace: metadata?.namespace })
-    .filter(([option, value]) => value && !(option in container.options))
-    .map(([option, value]) => `--${option}=${value}`)
+export function setAccess(container: Container, { spec }: StatefulSet): SetAccess {
   return {
     name: setNameOf(container)!,
     container: containerName(spec?.template ?? {}, container),
-    kubectl: (...args) => container.command(...scope, ...args),
+    kubectl: container.command,
   }
 }
 

@@ -5,6 +5,8 @@ import { logsCommand } from './container-logs.ts'
 import type { Cause, ContainerStatus, KubeConfig, Pod, StatefulSet, Termination } from './kubernetes-objects.ts'
 import { detailsText, type PlatformState, POD_PERMISSIONS, REPAIR_A_POD } from './model.ts'
 
+export const DEFAULT_CONTAINER = 'kubectl.kubernetes.io/default-container'
+
 const SIGTERM_EXIT_CODE = 143
 const START_FAILURES = ['StartError', 'ContainerCannotRun']
 
@@ -23,7 +25,7 @@ export function podText({ name, options }: Container, config: KubeConfig | undef
 /** The container of the pod that `exec` enters. */
 export function containerName({ metadata, spec }: Pod, { options }: Container): string | undefined {
   const names = spec?.containers?.map(({ name }) => name) ?? []
-  const defaultName = metadata?.annotations?.['kubectl.kubernetes.io/default-container']
+  const defaultName = metadata?.annotations?.[DEFAULT_CONTAINER]
   return options.container ?? names.find((name) => name === defaultName) ?? names[0]
 }
 

@@ -10,11 +10,17 @@ export type DataPaths = Pick<Executor, 'dataDir' | 'dataLogDir'>
 export const containerIn = (pod: Pod | undefined, name: string | undefined): PodContainer | undefined =>
   pod?.spec?.containers?.find((container) => container.name === name)
 
+const isEphemeral = (volume: object): boolean => EPHEMERAL_VOLUME_KINDS.some((kind) => kind in volume)
+
+/** `pod` may be the template of a StatefulSet, which does not list the claims among its volumes. */
+export function mountsClaim({ spec }: Pod, { volumeMounts = [] }: PodContainer): boolean {
+  const ephemeralVolumes = (spec?.volumes ?? []).filter(isEphemeral).map(({ name }) => name)
+  return volumeMounts.some(({ name }) => !ephemeralVolumes.includes(name))
+}
+
 /** Whether the data outlasts the pod. If its directories are unknown, any persistent volume of the container counts. */
 export function keepsData(pod: Pod, name: string | undefined, paths: DataPaths): boolean {
-  const persistentVolumes = (pod.spec?.volumes ?? []).filter(
-    (volume) => !EPHEMERAL_VOLUME_KINDS.some((kind) => kind in volume),
-  )
+  const persistentVolumes = (pod.spec?.volumes ?? []).filter((volume) => !isEphemeral(volume))
   const { volumeMounts: mounts = [], env = [] } = containerIn(pod, name) ?? {}
   const variable = (key: string): string | null => env.find((entry) => entry.name === key)?.value || null
   const isPersistent = (mount?: { readonly name?: string }): boolean =>

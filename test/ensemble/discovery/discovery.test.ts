@@ -157,8 +157,10 @@ test('containers of another Compose project are never peers', () => {
   )
   expect(containersFor('zk2', all[2], all)).toEqual(['test-zk2-1'])
   expect(containersFor('host.docker.internal', all[0], all)).toEqual(['shop-zk2-1'])
-  expect(containerNamed('zk1', all)).toBeUndefined()
-  expect(containerNamed('zk1', all.slice(2))).toBe(all[2])
+  const address = { scheme: 'docker', name: 'zk1' } as const
+  const hint = 'Pass one of these:\n  --connect docker://shop-zk1-1\n  --connect docker://test-zk1-1'
+  expect(() => containerNamed(address, all)).toThrow(expect.objectContaining({ code: 'usage', hint }))
+  expect(containerNamed(address, all.slice(2))).toBe(all[2])
 })
 
 test.each([

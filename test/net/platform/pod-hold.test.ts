@@ -2,7 +2,9 @@
 import { expect, test } from 'vitest'
 import { withRestarts } from '../../../src/change/pods/blockers.ts'
 import { foreignHoldRefusal, holdRefusal } from '../../../src/change/pods/checks.ts'
+import { serverOf } from '../../../src/config/inventory/inventory.ts'
 import { containerOf } from '../../../src/net/platform/container.ts'
+import { pinServer } from '../../../src/net/platform/pin-commands.ts'
 import { controllersOf, revertRefusal } from '../../../src/net/platform/pod-controllers.ts'
 import { holdLines, holdSteps } from '../../../src/net/platform/pod-hold.ts'
 import { holdOf, podSetOf, SLEEP, setAccess } from '../../../src/net/platform/pod-set.ts'
@@ -40,7 +42,7 @@ function setOf(letters: string, { spec = {}, metadata = {}, status = {}, exec = 
     spec: { replicas: 3, updateStrategy, template: { spec: { containers: [SERVER] } }, ...spec },
   }
   const pods = ALL.map((name, i) => podOf(letters[i]!, name, status))
-  return podSetOf(setAccess(entered(exec), object, { contexts: [{ name: 'eu 1' }] }), object, pods, 0)
+  return podSetOf(setAccess(entered(exec), object), object, pods, 0)
 }
 
 const LABELS = [
@@ -93,10 +95,11 @@ test.each([
 })
 
 test('the commands name the context and namespace, and survive the second shell of ssh', () => {
-  const set = setOf('RhR', { exec: 'ssh bastion kubectl exec zk-1 -- sh -c {command}' })
+  const server = serverOf({ id: 2, host: 'zk', exec: 'ssh bastion kubectl exec zk-1 -- sh -c {command}' }, {})
+  const set = setOf('RhR', { exec: pinServer(server, { tool: 'kubectl', context: 'eu 1', namespace: 'db' }).exec! })
   const line = holdLines(set, { release: ['zk-1'] }).at(-2)!
   const { words } = shellWords(shellWords(line).words.slice(2).join(' '))
-  expect(words.slice(0, 3)).toEqual(['kubectl', '--context=eu 1', '--namespace=db'])
+  expect(words.slice(0, 5)).toEqual(['kubectl', '--context', 'eu 1', '-n', 'db'])
   expect(JSON.parse(words.at(-1)!).spec.updateStrategy).toEqual(STRATEGY)
 })
 
