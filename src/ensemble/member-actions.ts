@@ -13,6 +13,7 @@
 import type { ServerCommand } from '../config/inventory/inventory.ts'
 import { podOf } from '../config/inventory/pod.ts'
 import { containerOf } from '../net/platform/container.ts'
+import { pinCommand } from '../net/platform/pin-commands.ts'
 import { type CommandValues, SUDO_EXEC } from '../net/remote/command.ts'
 import { refuseLiteralSecret } from '../net/remote/written-secret.ts'
 import type { SandboxSpec } from '../sandbox/state.ts'
@@ -69,7 +70,7 @@ export interface MemberActions {
 }
 
 export interface ActionOptions {
-  readonly target: Pick<Target, 'servers' | 'ensemble'>
+  readonly target: Pick<Target, 'servers' | 'ensemble' | 'scopes'>
   readonly members: readonly ActionMember[]
   /** A local shell command that restarts a member. */
   readonly exec: string | undefined
@@ -141,8 +142,12 @@ function inventoryServer(member: ActionMember, { target }: ActionOptions): Targe
 }
 
 function writtenCommands(member: ActionMember, options: ActionOptions): WrittenCommands {
-  if (options.exec !== undefined) return { ...NO_COMMANDS, restart: { command: options.exec, where: 'here' } }
-  return inventoryServer(member, options) ?? NO_COMMANDS
+  const { exec, target } = options
+  const server = inventoryServer(member, options)
+  if (exec === undefined) return server ?? NO_COMMANDS
+  const scope = target.scopes?.length === 1 ? target.scopes[0] : undefined
+  const command = server && scope ? pinCommand(exec, server, scope) : exec
+  return { ...NO_COMMANDS, restart: { command, where: 'here' } }
 }
 
 /** What is needed to find a member's supervisor: how to reach its host, recognise its process and control it. */

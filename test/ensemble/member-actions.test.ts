@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { baseOfConnect } from '../../src/config/inventory/build-target.ts'
+import { serverOf } from '../../src/config/inventory/inventory.ts'
 import { memberActions } from '../../src/ensemble/member-actions.ts'
 import { CutShortError } from '../../src/ensemble/supervisor/command.ts'
 import { resetFailedCommand } from '../../src/ensemble/supervisor/systemctl.ts'
@@ -71,4 +72,17 @@ test.each([
 ])('"%s" may have restarted the member: %s', async (script, expected) => {
   const { error } = await restart(script)
   expect([error.code, error instanceof CutShortError]).toEqual(['stopped.command', expected])
+})
+
+test('a restart command from the command line gets the context of the target', async () => {
+  const member = { id: 1, host: 'zk1', clientPort: 2181, dataDir: null, dataLogDir: null }
+  const target = {
+    ...baseOfConnect({ addresses: [], chroot: null }),
+    servers: [serverOf({ id: 1, host: 'zk1', exec: 'kubectl --context eu -n zk exec zk-0' }, {})],
+    scopes: [{ tool: 'kubectl', context: 'eu', namespace: 'zk' } as const],
+  }
+  const actions = await memberActions({ target, members: [member], exec: 'kubectl delete pod zk-0', timeoutMs: 60_000 })
+  expect(actions.executor(member, 'restart').commands).toMatchObject([
+    { command: 'kubectl --context eu -n zk delete pod zk-0' },
+  ])
 })

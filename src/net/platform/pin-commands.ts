@@ -59,14 +59,17 @@ function pinExec(exec: string, scope: Scope): string {
   return pinCalls(exec, scope, [...exec.matchAll(CALLS[scope.tool])].at(-1)?.index)
 }
 
-/** `scope` is that of the server's `exec`, or without one that of its commands. */
+/** Pins a command that runs on this machine. `scope` is that of the server's `exec`, or without one that of its restart. */
+export function pinCommand(command: string, { exec, restart }: InventoryServer, scope: Scope): string {
+  const readsSameConfiguration = configurationOf(command) === configurationOf(exec ?? restart?.command ?? '')
+  return readsSameConfiguration ? pinCalls(command, scope) : command
+}
+
 export function pinServer(server: InventoryServer, scope: Scope): InventoryServer {
   const { exec, restart, stop, start, disable } = server
   const pin = (written: ServerCommand | null): ServerCommand | null => {
     const runsHere = written !== null && (written.where === 'here' || exec === null)
-    if (!runsHere || configurationOf(written.command) !== configurationOf(exec ?? restart?.command ?? ''))
-      return written
-    return { ...written, command: pinCalls(written.command, scope) }
+    return runsHere ? { ...written, command: pinCommand(written.command, server, scope) } : written
   }
   return {
     ...server,
