@@ -3,6 +3,7 @@
 import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import { addressFlags } from '../../../../config/inventory/target.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
+import { call } from '../../../../support/shell-words.ts'
 import type { NewFile } from '../files.ts'
 import type { ExtraInputs } from './extra.ts'
 import { credentialArgs, PLAIN_WORD } from './job-credentials.ts'
@@ -28,7 +29,8 @@ export function withCheckFlags(file: NewFile, inputs: ExtraInputs): NewFile {
   const timeout = inventory.timeoutMs === null ? [] : ['--timeout', `${inventory.timeoutMs}ms`]
   const args = [...credentials, ...timeout, ...thresholdArgs(inventory)]
   const address = hostAddressArgs(form, inventory)
-  requirePlainWords([...address, ...args])
+  // The parameters of an address are safe inside quotes, for both the shell and systemd.
+  requirePlainWords([...address.flatMap((word) => word.split(/[?&]/)), ...args])
 
   let text = withoutOverriddenThreshold(file.text, inventory)
   text = withArguments(text, form, address, args)
@@ -59,7 +61,9 @@ function needsCredentials(file: NewFile, form: CheckForm, { members }: ExtraInpu
 
 /** An address such as ssh://HOST may be the only way to the client ports, and it also finds members added later. */
 function hostAddressArgs(form: CheckForm, { source }: TargetBase): readonly string[] {
-  return form === 'connect' && source.kind === 'host' ? addressFlags(source) : []
+  if (form !== 'connect' || source.kind !== 'host') return []
+  // A job runs as another user, whose contexts may have other names.
+  return addressFlags({ ...source, address: source.typedAddress ?? source.address })
 }
 
 /** The inventory's threshold for the age of backups replaces the template's default. */
@@ -72,7 +76,7 @@ function withoutOverriddenThreshold(text: string, { thresholds }: TargetBase): s
 function withArguments(text: string, form: CheckForm, address: readonly string[], args: readonly string[]): string {
   const suffix = args.map((arg) => (form === 'argument-list' ? `, "${arg}"` : ` ${arg}`)).join('')
   return text.replace(new RegExp(CHECK_COMMAND, 'g'), (original) => {
-    const check = address.length === 0 ? original : `zkops health check ${address.join(' ')}`
+    const check = address.length === 0 ? original : `zkops health check ${call(...address)}`
     return check + suffix
   })
 }
