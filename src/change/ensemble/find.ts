@@ -9,7 +9,16 @@ import { isKind, systemErrorCode, unlessError, ZkopsError } from '../../support/
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { JOURNAL_FINDINGS } from './findings.ts'
-import { FORMAT_VERSION, filterByKind, type Journal, journalsDirectory, progressOf, SUFFIX } from './journal.ts'
+import {
+  FORMAT_VERSION,
+  filterByKind,
+  type Journal,
+  journalsDirectory,
+  OWN_DIRECTORIES,
+  progressOf,
+  SUFFIX,
+} from './journal.ts'
+import { refuseOtherTarget } from './other-target.ts'
 import { parseFields, readJournal } from './read-journal.ts'
 
 async function listJournalFiles(directory: string): Promise<readonly string[]> {
@@ -32,8 +41,19 @@ export async function journalsOf(ensemble: EnsembleName): Promise<readonly Journ
   return (await listJournals()).filter((journal) => isSameEnsemble(journal, ensemble))
 }
 
-/** Unfinished changes of any kind, oldest first. Throws `refused.journal` if an unreadable one may be unfinished. */
+/** Throws `refused.other-target` if the same selection has left a change unfinished under another context. */
+export async function requireSameTarget(ensemble: EnsembleName): Promise<void> {
+  if (ensemble.scopes === undefined) return
+  const directories = [journalsDirectory(), ...OWN_DIRECTORIES.map((own) => journalsDirectory(own))]
+  for (const directory of directories) refuseOtherTarget((await listJournals(directory)).toReversed(), ensemble)
+}
+
+/**
+ * Unfinished changes of any kind, oldest first. Throws `refused.journal` if an unreadable one may be unfinished, and
+ * `refused.other-target`.
+ */
 export async function unfinishedJournals(ensemble: EnsembleName): Promise<readonly Journal[]> {
+  await requireSameTarget(ensemble)
   const [unreadable] = await unreadableJournalFindings(ensemble)
   if (unreadable !== undefined) {
     throw new ZkopsError('refused.journal', unreadable.message, { file: unreadable.file, hint: unreadable.remedy })

@@ -3,7 +3,7 @@
  *
  *     zkops/journals/<time>-<kind>-<8 hex>.jsonl in XDG_STATE_HOME, mode 0600
  *     line 1 => {"zkopsJournal":1,"id","kind","ensemble","members":["host:port"],"inventory","route",
- *                "flags","hasUndoCommand","startedAt","by","plan","data"}
+ *                "scopes","entered","address","flags","hasUndoCommand","startedAt","by","plan","data"}
  *     then   => {"at","event":"begin|done|failed|note","step","detail","evidence"}
  *             | {"at","event":"resume","by"} | {"at","event":"end","outcome","detail"}
  *
@@ -98,7 +98,11 @@ export interface OpenJournal {
   end(outcome: JournalOutcome, detail: string): Promise<void>
 }
 
-export const journalsDirectory = (): string => stateDirectory('journals')
+/** The directories of the changes that are continued by the same command, and not by a resume. */
+export const OWN_DIRECTORIES = ['installs', 'members', 'holds'] as const
+
+export const journalsDirectory = (own?: (typeof OWN_DIRECTORIES)[number]): string =>
+  join(stateDirectory('journals'), own ?? '')
 
 /** Throws `stopped.output` if the file cannot be written. */
 export async function createJournal(head: NewJournal<Journal>, directory = journalsDirectory()): Promise<OpenJournal> {

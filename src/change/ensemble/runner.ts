@@ -6,6 +6,7 @@
  * the change and leaves the journal open for a resume, as a crash or an interrupt does.
  */
 
+import { originKey } from '../../ensemble/identity.ts'
 import { errorKind, isKind, ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
 import type { HeldLock } from './held-lock.ts'
@@ -85,7 +86,7 @@ export function runChange<J extends Journal, T>(change: OnlineChange<J>, work: (
     })
   }
   const lockName = change.scope?.lock ?? change.head.ensemble
-  return withEnsembleLock(lockName, () => change.withLock(runJournaled), change.head.inventory)
+  return withEnsembleLock(lockName, () => change.withLock(runJournaled), originKey(change.head))
 }
 
 function warnUnfinished({ head, scope }: OnlineChange<Journal>): void {

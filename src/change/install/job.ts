@@ -3,7 +3,6 @@
  * same command continues an interrupted job, so its journal blocks no other change.
  */
 
-import { join } from 'node:path'
 import type { Target } from '../../config/inventory/target.ts'
 import { ensembleName, isSameEnsemble } from '../../ensemble/identity.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
@@ -22,7 +21,7 @@ import {
 } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
-import { listJournals } from '../ensemble/find.ts'
+import { listJournals, requireSameTarget } from '../ensemble/find.ts'
 import { completeJournals, filterByKind, type Journal, journalsDirectory, progressOf } from '../ensemble/journal.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
 import type { ServerWork } from './servers.ts'
@@ -55,7 +54,7 @@ export interface Job extends Pick<Plan, 'kind' | 'base' | 'loses' | 'undo'> {
   verify(): Promise<readonly Check[]>
 }
 
-const directory = (): string => join(journalsDirectory(), 'installs')
+const directory = (): string => journalsDirectory('installs')
 
 export function phase(action: string, target: string, detail: string, run: Phase['run']): Phase {
   return { ...reversibleStep(action, target, detail), run }
@@ -93,8 +92,9 @@ export interface UnfinishedJob<Data extends JobData = JobData> {
   readonly begun: readonly string[]
 }
 
-/** The newest job of the ensemble, unless it is complete. */
+/** The newest job of the ensemble, unless it is complete. Throws `refused.other-target`. */
 export async function unfinishedJob<Data extends JobData>(target: Target): Promise<UnfinishedJob<Data> | undefined> {
+  await requireSameTarget(ensembleName(target))
   const journals = filterByKind<Journal<'install', PlanBase, Data>>('install', await unfinishedJournals(target))
   const newestJournal = journals.at(-1)
   if (newestJournal === undefined) return undefined

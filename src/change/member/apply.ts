@@ -6,13 +6,12 @@
  * that has not begun, and blocks no other change.
  */
 
-import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { ensembleName, isSameEnsemble } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Applied, Check, Plan, Refusal } from '../../support/change.ts'
-import { listJournals } from '../ensemble/find.ts'
+import { listJournals, requireSameTarget } from '../ensemble/find.ts'
 import { withOptionalLock } from '../ensemble/held-lock.ts'
 import { completeJournals, type Journal, journalsDirectory, progressOf } from '../ensemble/journal.ts'
 import { type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
@@ -56,7 +55,7 @@ export interface MemberWork<R extends Rehearsal> extends ServiceWork {
   ): Promise<readonly Check[]>
 }
 
-const directory = (): string => join(journalsDirectory(), 'members')
+const directory = (): string => journalsDirectory('members')
 
 async function unfinishedJournals(target: Target, id: number): Promise<readonly Journal[]> {
   return (await listJournals(directory())).filter(
@@ -65,13 +64,17 @@ async function unfinishedJournals(target: Target, id: number): Promise<readonly 
   )
 }
 
-/** Whether an interrupted run of this command has completed its put. `bundles` are those on the member. */
+/**
+ * Whether an interrupted run of this command has completed its put. `bundles` are those on the member.
+ * Throws `refused.other-target`.
+ */
 export async function wasPut(
   target: Target,
   id: number,
   command: string,
   bundles: readonly Bundle[],
 ): Promise<boolean> {
+  await requireSameTarget(ensembleName(target))
   const evidence = { command, bundleIds: bundles.map((bundle) => bundle.id) }
   const entries = (await unfinishedJournals(target, id)).flatMap((journal) => journal.entries)
   return entries.some((entry) => entry.event === 'begin' && isDeepStrictEqual(entry.evidence, evidence))

@@ -9,6 +9,7 @@ import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { POD_ACTIONS, queryServer } from '../install/servers.ts'
 import { withRestarts } from './blockers.ts'
 import { type HoldOutlook, holdOutlook, joinOutlooks } from './checks.ts'
+import { forgetEndedHold, recordHold } from './hold-record.ts'
 import { type MemberSet, memberSets, type PodWork, podsOf, podsText } from './members.ts'
 
 /** A new pod may have to wait for a grace period, its volume and its image. */
@@ -95,13 +96,16 @@ export async function reachGoal(initialSet: MemberSet, requestedGoal: HoldGoal, 
     const goal = await withRestarts(set, requestedGoal, work)
     throwIfRefused(goal.refused)
     const steps = holdSteps(set, goal)
-    if (steps.length === 0) return
+    if (steps.length === 0) return forgetEndedHold(set, work.target)
     if (round === MAX_ROUNDS) {
       throw new ZkopsError('stopped.command', `the changes to StatefulSet ${set.name} do not last`, {
         hint: 'Pause the operator or GitOps controller that manages it.',
       })
     }
-    if (goal.hold?.length) work.progress.step(`holding ${podsText(goal.hold)}`)
+    if (goal.hold?.length) {
+      await recordHold(set, work.target)
+      work.progress.step(`holding ${podsText(goal.hold)}`)
+    }
     if (goal.release?.length) work.progress.step(`releasing ${podsText(goal.release)}`)
     await runSteps(set, steps, work)
     await waitForRestarted(set, goal, work)

@@ -3,6 +3,7 @@
  * next command may name another member, and a forwarded port may lead to another ensemble.
  */
 import { lookup } from 'node:dns/promises'
+import { areApart, type Scope } from '../../config/inventory/scope.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { ignoreCodes } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
@@ -20,6 +21,11 @@ export interface EnsembleIdentity {
   readonly rootZxid: string | null
   /** The creation zxid and time of top-level znodes that the change leaves in place, keyed by server path. */
   readonly witnesses: Readonly<Record<string, string>>
+}
+
+interface RecordedChange {
+  readonly scopes?: readonly Scope[] | undefined
+  readonly data: { readonly identity: EnsembleIdentity }
 }
 
 const MAX_WITNESSES = 5
@@ -93,8 +99,11 @@ async function readCreationStamps(connection: Connection, paths: readonly string
 export async function compareEnsemble(
   connection: Connection,
   current: EnsembleIdentity,
-  recorded: EnsembleIdentity,
+  { scopes, data }: RecordedChange,
 ): Promise<'same' | 'doubtful' | 'other'> {
+  // A chart gives its pods the same addresses everywhere, and a restore gives them the same witnesses.
+  if (areApart(scopes, connection.target.scopes)) return 'other'
+  const recorded = data.identity
   const sharesAddress = recorded.addresses.some((address) => current.addresses.includes(address))
   // A copy of the data, such as a sandbox, has the same witnesses, so it is first ruled out by its address and members.
   if (!sharesAddress && recorded.membership !== current.membership) return 'other'

@@ -11,7 +11,7 @@ export interface Scope {
   readonly switchCommand?: string | undefined
 }
 
-const LOCAL_ENGINE = 'unix:///var/run/docker.sock'
+export const LOCAL_ENGINE = 'unix:///var/run/docker.sock'
 
 /** A phrase such as "context prod, namespace zk". Empty if nothing is known. */
 export function scopeText({ tool, context, namespace, endpoint }: Scope): string {
@@ -22,6 +22,23 @@ export function scopeText({ tool, context, namespace, endpoint }: Scope): string
   // The default context follows DOCKER_HOST, so its name says nothing about the engine.
   const followsVariable = context === 'default' && endpoint !== undefined && endpoint !== LOCAL_ENGINE
   return followsVariable ? `Docker host ${endpoint}` : `Docker context ${context}`
+}
+
+/**
+ * Two contexts may lead to one namespace as different users, or through one proxy to different clusters. Another context
+ * of the same server therefore counts as the same scope only if the user has named it.
+ */
+export function isOtherScope(stored: Scope, selected: Scope): boolean {
+  const differs = (key: keyof Scope): boolean =>
+    stored[key] !== undefined && selected[key] !== undefined && stored[key] !== selected[key]
+  if (differs('tool') || differs('endpoint') || differs('namespace')) return true
+  return stored.tool === 'kubectl' && differs('context') && selected.switchCommand !== undefined
+}
+
+/** Whether both have scopes, and none in common. Records of earlier releases have none. */
+export function areApart(stored: readonly Scope[] | undefined, selected: readonly Scope[] | undefined): boolean {
+  if (stored === undefined || selected === undefined) return false
+  return stored.every((scope) => selected.every((other) => isOtherScope(scope, other)))
 }
 
 /** The fields of a target whose members are in these scopes. */

@@ -8,7 +8,7 @@ import { attempt } from '../../support/errors.ts'
 import { namesIn } from '../../support/file-status.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { sha256 } from '../../support/sha256.ts'
-import { type EnsembleName, ensembleName, isSameEnsemble, sharesMember } from '../identity.ts'
+import { type EnsembleName, ensembleName, isSameEnsemble, originKey, sharesMember } from '../identity.ts'
 import type { Target } from '../inventory/target.ts'
 import { targetName } from '../observe-target.ts'
 import { type HealthState, type ReadState, readHealthState, stateFileOf } from './state.ts'
@@ -59,7 +59,7 @@ export function stateFileFor(target: Target, stateFlag: string | undefined, serv
   const selectedEnsemble = ownerOf(target)
   const name = server === undefined ? target.ensemble : `${target.ensemble}.server-${server}`
   const plainFile = stateFileOf(name)
-  const hashedFile = stateFileOf(`${name}@${sha256(selectedEnsemble.inventory!).slice(0, INVENTORY_HASH_LENGTH)}`)
+  const hashedFile = stateFileOf(`${name}@${sha256(originKey(selectedEnsemble)).slice(0, INVENTORY_HASH_LENGTH)}`)
   const hashedFiles = listStateFiles().filter((file) => basename(file).startsWith(`${name}@`))
 
   const isUsableByTarget = (file: string): boolean => {

@@ -1,6 +1,7 @@
 /* Asks kubectl or docker which context and namespace an `exec` would use now. Both only read their own configuration. */
 
-import type { Scope } from '../../config/inventory/scope.ts'
+import { LOCAL_ENGINE, type Scope } from '../../config/inventory/scope.ts'
+import { quoted } from '../../support/shell-words.ts'
 import { objectIn, type Run } from './ask.ts'
 import type { Container } from './container.ts'
 import type { KubeConfig } from './kubernetes-objects.ts'
@@ -68,11 +69,16 @@ export function kubectlScope(
 }
 
 function dockerScope({ engineCommand }: Container, inspected: DockerContext | undefined): Scope {
-  const endpoint = withoutUser(inspected?.Endpoints?.docker?.Host)
+  const host = inspected?.Endpoints?.docker?.Host
   const context = inspected?.Name
   // A docker that is another program, such as Podman, prints no endpoint and takes no --context.
-  if (endpoint === undefined || context === undefined) return { tool: 'docker' }
-  const namesEngine = engineCommand().args.some((word) => NAMES_ENGINE.test(word))
-  const switchCommand = namesEngine ? undefined : engineCommand('context', 'use', context).text
-  return { tool: 'docker', context, endpoint, switchCommand }
+  if (host === undefined || context === undefined) return { tool: 'docker' }
+  const scope: Scope = { tool: 'docker', context, endpoint: withoutUser(host) }
+  if (engineCommand().args.some((word) => NAMES_ENGINE.test(word))) return scope
+
+  const selection =
+    context === 'default' && host !== LOCAL_ENGINE
+      ? `export DOCKER_HOST=${quoted(host)}`
+      : `unset DOCKER_HOST && ${engineCommand('context', 'use', context).text}`
+  return { ...scope, switchCommand: `unset DOCKER_CONTEXT && ${selection}` }
 }

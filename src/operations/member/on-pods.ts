@@ -4,8 +4,11 @@
  * pods that it works on, and this module releases the others. Whatever is left for the operator is shown as commands.
  */
 
+import { requireSameTarget } from '../../change/ensemble/find.ts'
 import { withRestarts } from '../../change/pods/blockers.ts'
+import { forgetEndedHold } from '../../change/pods/hold-record.ts'
 import { type MemberSet, memberSets, podsOf, podsText } from '../../change/pods/members.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import { holdLines, podNamesOf } from '../../net/platform/pod-hold.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
@@ -54,15 +57,17 @@ export async function changeOnPods(
   const target = (await findTarget(request.live).catch(ignoreUnlessHolding))?.target
   const ids = target?.servers.map((server) => server.id).filter((serverId) => id === undefined || serverId === id) ?? []
   if (target === undefined || ids.length === 0) return planAndApply(dialog.change)
+  await requireSameTarget(ensembleName(target))
   const work: HoldWork = { ...request, kind, target, ids, hold, starts }
   const statefulSets = (await memberSets(ids, work).catch(ignoreUnlessHolding)) ?? []
   if (statefulSets.length === 0 && !hold) return planAndApply(dialog.change)
   if (statefulSets.length === 0) {
     throw new ZkopsError('usage', '--hold requires a member that is a pod of a StatefulSet', {
-      hint: 'Omit --hold, or check the namespace and context in exec.',
+      hint: 'Omit --hold, or check the namespace and the context.',
     })
   }
 
+  for (const set of statefulSets) await forgetEndedHold(set, target)
   const result = await changeWithHoldIfNeeded(statefulSets, work, dialog, planAndApply).catch(async (error) => {
     rethrowIfUnexpected(error)
     await showManualSteps({ lacksHold: false }, work, dialog)

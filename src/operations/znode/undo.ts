@@ -10,6 +10,7 @@ import { isUnfinished, undoneBy, type ZnodeJournal } from '../../change/znodes/r
 import { revert, revertEntries } from '../../change/znodes/revert.ts'
 import { recordAll } from '../../change/znodes/tally.ts'
 import { pathHistories } from '../../change/znodes/undo-index.ts'
+import { scopeFields } from '../../config/inventory/scope.ts'
 import { refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { type ChangeOptions, checkNotRunning, openPlanContext, type PlanContext } from './change/plan-context.ts'
@@ -36,7 +37,8 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
 
   const match = await recorded.match(change)
   if (match === 'other' && !options.accept.includes('wrong-ensemble')) {
-    const why = `change ${id} was made on ${ensemble}, and nothing shows that this is the same ensemble. If it is, pass --accept wrong-ensemble`
+    const { scope } = scopeFields(change.scopes ?? [])
+    const why = `change ${id} was made on ${ensemble}${scope ? ` in ${scope}` : ''}, and nothing shows that this is the same ensemble. If it is, pass --accept wrong-ensemble`
     return prepare(planning, { base, refused: refusal('wrong-ensemble', why) })
   }
   const earlierUndo = undoneBy(change, recorded.journals)

@@ -203,6 +203,13 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
     cause: 'Two voters tolerate no failure.',
     remedy: 'Add a voter first, or pass --accept two-voters.',
   },
+  'refused.other-target': {
+    summary: 'The same selection has left a change unfinished under another context.',
+    cause:
+      'The context, namespace, KUBECONFIG or DOCKER_HOST has changed, so the command would change another ensemble.',
+    remedy:
+      'Continue the change where it began, as the refusal says. To work on the other ensemble first, pass its address with ?context=NAME. If the change was finished by hand, remove its journal.',
+  },
   'refused.unfinished': {
     summary: 'An earlier change is unfinished.',
     cause: 'It is still running, or was interrupted and has been neither completed, aborted nor undone.',

@@ -1,6 +1,7 @@
 /* The planning context of a znode change: permissions, the unfinished change that it continues, and a planner. */
 
 import { isInProgress, lastAuthor } from '../../../change/ensemble/journal.ts'
+import { refuseOtherTarget } from '../../../change/ensemble/other-target.ts'
 import { type Access, accessOf } from '../../../change/znodes/access.ts'
 import type { Connection } from '../../../change/znodes/connection.ts'
 import { type EarlierRuns, earlierRuns } from '../../../change/znodes/earlier.ts'
@@ -10,6 +11,7 @@ import type { LiveZnode } from '../../../change/znodes/model.ts'
 import type { Observations } from '../../../change/znodes/observations.ts'
 import { createPlanner, type Planner, type PlannerOptions } from '../../../change/znodes/planner.ts'
 import { isUnfinished, readRecords, type ZnodeChangeData, type ZnodeJournal } from '../../../change/znodes/records.ts'
+import { ensembleName } from '../../../ensemble/identity.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Progress } from '../../../support/progress.ts'
@@ -95,15 +97,16 @@ export async function openPlanContext(
   return { ...options, kind, connection, access, data, resumed, earlier, edits, planner, observed, tick }
 }
 
-/** The newest unfinished change with the same request on the same ensemble. */
+/** The newest unfinished change with the same request on the same ensemble. Throws `refused.other-target`. */
 async function unfinishedRun(
   connection: Connection,
   { request, identity }: ZnodeChangeData,
 ): Promise<ZnodeJournal | undefined> {
   const { journals } = await readRecords(RECENT_JOURNALS)
-  for (const journal of journals) {
-    if (journal.data.request !== request || !isUnfinished(journal)) continue
-    if ((await compareEnsemble(connection, identity, journal.data.identity)) !== 'other') return journal
+  const earlierAttempts = journals.filter((journal) => journal.data.request === request && isUnfinished(journal))
+  refuseOtherTarget(earlierAttempts, ensembleName(connection.target))
+  for (const journal of earlierAttempts) {
+    if ((await compareEnsemble(connection, identity, journal)) !== 'other') return journal
   }
   return undefined
 }

@@ -1,6 +1,7 @@
 /* The recorded changes that "znode undo" lists and chooses from. */
 import { basename } from 'node:path'
 import { progressOf } from '../../../change/ensemble/journal.ts'
+import { refuseOtherTarget } from '../../../change/ensemble/other-target.ts'
 import type { Connection } from '../../../change/znodes/connection.ts'
 import { compareEnsemble, identityOf } from '../../../change/znodes/identity.ts'
 import {
@@ -12,6 +13,7 @@ import {
   undoneBy,
   type ZnodeJournal,
 } from '../../../change/znodes/records.ts'
+import { ensembleName } from '../../../ensemble/identity.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { prefixChroot } from '../../../ensemble/session.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -28,7 +30,7 @@ export async function recordedChanges(connection: Connection): Promise<RecordedC
   return {
     ...(await readRecords()),
     connection,
-    match: ({ data }) => compareEnsemble(connection, identity, data.identity),
+    match: (journal) => compareEnsemble(connection, identity, journal),
   }
 }
 
@@ -43,10 +45,14 @@ async function isOnThisEnsemble({ connection, match }: RecordedChanges, journal:
 const TIMESTAMP_LENGTH = 15
 const timestampOf = (id: string): string => id.slice(0, TIMESTAMP_LENGTH)
 
-/** Defaults to the latest change that is not an undo, or the change whose undo is unfinished. Throws `input.*`. */
+/**
+ * Defaults to the latest change that is not an undo, or the change whose undo is unfinished. Throws `input.*`
+ * and `refused.other-target`.
+ */
 export async function selectChange(recorded: RecordedChanges, requestedId: string | undefined): Promise<ZnodeJournal> {
   if (requestedId !== undefined) return requestedChange(recorded, requestedId)
 
+  refuseOtherTarget(recorded.journals, ensembleName(recorded.connection.target))
   const latest = await latestChange(recorded)
   checkNoNewerUnreadable(recorded, latest)
   if (latest !== undefined) return latest
