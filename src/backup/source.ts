@@ -134,7 +134,7 @@ async function fetchFromRepository(
   context: TaskContext,
   fetch: (catalog: Catalog) => Promise<FetchedRange & Pick<DataInput, 'refusal' | 'point'>>,
 ): Promise<FetchedSource> {
-  const pendingSource = withRepository(await backupSettings(source), context, async (repository) => {
+  const pendingSource = withRepository(backupSettings(source), context, async (repository) => {
     const catalog = await new Catalog(repository).refresh()
     const { directory, timeline, juteMaxbuffer, findings: fetchFindings, refusal, point } = await fetch(catalog)
     const findings =

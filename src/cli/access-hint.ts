@@ -16,21 +16,20 @@ const PERMISSION_CODES = [
   'refused.launcher',
   'refused.superuser-unknown',
 ]
-const TARGET_FLAG = /^-(?:c|-connect|-member)\b/
+export const TARGET_FLAG = /^-(?:c|-connect|-member)\b/
 /** These commands act on the hosts of all members. Lacking a way to restart one is a usage error. */
 const RESTARTING_COMMAND = /^(?:roll:|reconfig:enable)/
 
-interface Attempt {
+export interface Attempt {
   /** The id of the command. */
   readonly command: string
   readonly argv: readonly string[]
-  readonly takesSudo: boolean
 }
 
 export function accessHint(
   code: string,
   { lacksRoot, widerAddress }: ChosenTarget,
-  attempt: Attempt,
+  attempt: Attempt & { readonly takesSudo: boolean },
 ): string | undefined {
   const { command, argv, takesSudo } = attempt
   const restarts = RESTARTING_COMMAND.test(command)
@@ -47,7 +46,8 @@ export function accessHint(
   return `If this user lacks a permission, run: ${asRoot}`
 }
 
-function lineWith(flags: readonly string[], { command, argv }: Attempt): string {
+/** The attempt as a command line with further flags. --sudo is kept only if it is among them. */
+export function lineWith(flags: readonly string[], { command, argv }: Attempt): string {
   const typedWords = argv.filter((word) => word !== '--sudo')
   const end = typedWords.includes('--') ? typedWords.indexOf('--') : typedWords.length
   const words = ['zkops', ...command.split(':'), ...typedWords.toSpliced(end, 0, ...flags)]

@@ -13,12 +13,17 @@ import { setCommandSignal, shutDown } from '../support/shutdown.ts'
 import type { ParsedTime } from '../support/time.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
 import { onWarning, warn } from '../support/warn.ts'
+import type { InputNeed } from '../target/default-input.ts'
+import { Resolver } from '../target/resolver.ts'
 import { accessHint } from './access-hint.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
+import { type SelectingFlags, targetFlagsOf, withDefaultInput } from './default-input.ts'
 import { describeError } from './error-text.ts'
 import { ExitCode } from './exit-codes.ts'
 import { type InputFlags, inputOf } from './flags/input.ts'
+import type { LiveFlags } from './flags/live.ts'
 import { resetStartTime } from './flags/time.ts'
+import { otherHostsText, otherMembersText } from './other-members.ts'
 import type { Program, QuickConfig } from './program.ts'
 import { abortOnSignals } from './signals.ts'
 import { exitProcess, isAnyTerminalHungUp } from './terminal/exit.ts'
@@ -86,7 +91,9 @@ export abstract class ZkopsCommand extends Command {
   protected followsFiles = false
   /** The server that was found on this host or at an address. */
   protected chosenTarget: ChosenTarget | undefined
+  protected targets = new Resolver()
   private exitsAfterOutput = false
+  private isTextOutput = true
   protected isInShell = false
 
   private readonly controller = new AbortController()
@@ -113,8 +120,9 @@ export abstract class ZkopsCommand extends Command {
     return this._run()
   }
 
-  /** Runs the command as one line of a shell, which owns the signals and the process. Sets `process.exitCode`. */
-  async runInShell(signal: AbortSignal): Promise<void> {
+  /** Runs the command as one line of a shell, which owns the signals, the process and the target. Sets `process.exitCode`. */
+  async runInShell(signal: AbortSignal, targets: Resolver): Promise<void> {
+    this.targets = targets
     onAbort(signal, () => this.controller.abort(interrupted()))
     this.isInShell = true
     resetStartTime()
@@ -155,6 +163,7 @@ export abstract class ZkopsCommand extends Command {
 
     const { 'log-level': logLevel = 'info', verbose = false, format = '' } = output.flags as OutputFlags
     this.globals = { ...this.globals, verbose, logLevel }
+    this.isTextOutput = !this.jsonEnabled() && ['', 'text'].includes(format)
     warnAssumedUtc(output.flags)
     onChosenTarget((target) => this.recordTarget(target, output.flags as OutputFlags))
 
@@ -174,9 +183,24 @@ export abstract class ZkopsCommand extends Command {
     this.chosenTarget = target
   }
 
+  /** The ensemble that the flags select, with its credentials. Throws like `Resolver.live`. */
+  protected async target(flags: LiveFlags): ReturnType<Resolver['live']> {
+    const { liveOptions } = await import('./flags/live.ts')
+    return this.targets.live(liveOptions(flags))
+  }
+
+  /** Adds the flags of the default input, unless a flag or one of `paths` names an input. */
+  protected withDefaultInput<Flags extends SelectingFlags>(
+    flags: Flags,
+    paths: readonly (string | undefined)[],
+    need: InputNeed,
+  ): Promise<Flags> {
+    return withDefaultInput(flags, paths, need, this.targets)
+  }
+
   /** Converts the flags to options for `openInput` and the readers. */
   protected input(flags: InputFlags): ReturnType<typeof inputOf> & TaskContext {
-    return { ...inputOf(flags), signal: this.signal, progress: this.progress }
+    return { ...inputOf(flags, this.targets), signal: this.signal, progress: this.progress }
   }
 
   /** The progress and cancellation options of an operation. */
@@ -241,6 +265,26 @@ export abstract class ZkopsCommand extends Command {
     })
     this.sink?.flush()
     if (hint !== undefined) this.note(`→ ${printable(hint)}`, 'error')
+  }
+
+  /** Says that the result covers only this host, if an address would reach further members. */
+  protected noteOtherHosts(): void {
+    this.noteCoverage(otherHostsText(this.chosenTarget, { command: this.id ?? '', argv: this.argv }))
+  }
+
+  /** Says that the result covers one member, if the command has chosen it. `flags` include the default input. */
+  protected async noteOtherMembers(typedFlags: SelectingFlags, flags: SelectingFlags): Promise<void> {
+    if (typedFlags.member !== undefined || typeof flags.member !== 'number') return
+    const { servers } = await this.targets.hosts(targetFlagsOf(flags))
+    this.noteCoverage(otherMembersText(flags.member, servers, { command: this.id ?? '', argv: this.argv }))
+  }
+
+  /** The note follows a result in text, so that a job which discards stdout sends no mail for it. */
+  private noteCoverage(text: string | undefined): void {
+    if (text === undefined) return
+    const lines = text.split('\n').map(printable).join('\n')
+    if (this.isTextOutput) this.print(`${lines}\n`)
+    else this.note(lines)
   }
 
   /** Call this if a member did not respond: its DNS lookup may hang and keep the process alive. */

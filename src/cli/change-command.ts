@@ -57,7 +57,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
     const { plan, refused, findings } = change
     const planResult: PlanResult = { plan, refused, findings }
     const { style } = this.stdoutTerminal
-    this.print(planText(planResult, style, this.chosenTarget?.description))
+    this.print(this.planText(planResult))
     if (refused !== null) {
       this.repeatIfUnread((errorStyle) => planText(planResult, errorStyle))
       this.suggestAccess(refused.code)
@@ -107,6 +107,11 @@ export abstract class ChangeCommand extends ZkopsCommand {
     )
   }
 
+  /** A plan for files that are read in place names their server, and any other its ensemble. */
+  protected planText(result: PlanResult): string {
+    return planText(result, this.stdoutTerminal.style, this.targets.shown?.text ?? this.chosenTarget?.description)
+  }
+
   /** Repeats the outcome of a change and its undo command on stderr if stdout is closed. */
   private repeatIfUnread(renderText: (style: Style) => string): void {
     this.output.flush()
@@ -120,7 +125,9 @@ export abstract class ChangeCommand extends ZkopsCommand {
       return false
     }
     this.output.flush()
-    const isConfirmed = await askConfirmation(keyboard, confirmation, this.signal).finally(keyboard.close)
+    const isConfirmed = await askConfirmation(keyboard, confirmation, this.targets.shown?.name, this.signal).finally(
+      keyboard.close,
+    )
     if (!isConfirmed) this.note('No changes were made.')
     return isConfirmed
   }
@@ -130,10 +137,12 @@ export abstract class ChangeCommand extends ZkopsCommand {
 async function askConfirmation(
   { input }: Keyboard,
   expectedText: string | null,
+  targetName: string | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
+  const plan = targetName === undefined ? 'this plan' : `this plan to ${printable(targetName)}`
   const question =
-    expectedText === null ? 'Apply this plan? [y/N] ' : `To apply this plan, type ${printable(expectedText)}: `
+    expectedText === null ? `Apply ${plan}? [y/N] ` : `To apply ${plan}, type ${printable(expectedText)}: `
   const { createInterface } = await import('node:readline/promises')
   const prompt = createInterface({ input, output: process.stderr })
   try {

@@ -6,7 +6,7 @@ import { exitCodeOfFindings } from './exit-codes.ts'
 import { HISTORY, INSPECT, INSPECT_INPUT_ARG, type InspectFlags, inspectInput } from './flags/inspect.ts'
 
 interface Options extends TaskContext {
-  readonly input: ReturnType<typeof inspectInput>
+  readonly input: Awaited<ReturnType<typeof inspectInput>>
   readonly root: string | undefined
 }
 
@@ -19,7 +19,7 @@ export abstract class InspectCommand extends ZkopsCommand {
 
   protected async parseOptions(): Promise<Options> {
     const { args, flags } = await this.parse<InspectFlags, object, { dir?: string }>()
-    return { input: inspectInput(args.dir, flags, this.signal), root: flags.root, ...this.context }
+    return { input: await inspectInput(args.dir, flags, this.targets, this.signal), root: flags.root, ...this.context }
   }
 
   /** Prints the result as text, sets the exit code and returns the result. */

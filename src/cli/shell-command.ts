@@ -2,6 +2,7 @@ import { printable } from '../render/common/style.ts'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import { untilAborted } from '../support/on-abort.ts'
 import type { LineSyntax } from '../support/shell-words.ts'
+import { Resolver } from '../target/resolver.ts'
 import { StreamCommand } from './base-command.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
 import { inputLines, isInteractive, type LineReader } from './terminal/read-lines.ts'
@@ -9,6 +10,8 @@ import { inputLines, isInteractive, type LineReader } from './terminal/read-line
 export interface Interpreter extends Pick<LineReader, 'complete'>, Pick<LineSyntax, 'split'> {
   /** The current znode, which the prompt and pwd show. */
   path(): string
+  /** Replaces the current znode in the prompt. */
+  prompt?(): string
   cd(path: string | undefined): Promise<void>
   /** Runs any line that is not built in. A failure is thrown, or sets `process.exitCode`. */
   evaluate(words: readonly string[], signal: AbortSignal): Promise<void>
@@ -37,13 +40,18 @@ export abstract class ShellCommand extends StreamCommand {
     return true
   }
 
+  /** For a line that selects the target again, such as "connect". */
+  protected newResolver(): Resolver {
+    return new Resolver()
+  }
+
   /** Runs lines until the input ends or the user exits. A piped script exits with the code of its first failed line. */
   protected async interpret(interpreter: Interpreter): Promise<void> {
     const history = [...(interpreter.history ?? [])]
     const reader: LineReader = {
       history,
       hasFailed: () => Boolean(process.exitCode),
-      prompt: () => `${printable(interpreter.path())}> `,
+      prompt: () => `${printable(interpreter.prompt?.() ?? interpreter.path())}> `,
       complete: (line) =>
         untilAborted(interpreter.complete(line), AbortSignal.timeout(COMPLETION_TIMEOUT_MS)).catch(() => [[], '']),
     }

@@ -5,6 +5,7 @@ import { exitCodeOfFindings } from '../cli/exit-codes.ts'
 import { html } from '../cli/flags/common.ts'
 import { LIVE, liveOptions, RUNNING, stateFile } from '../cli/flags/live.ts'
 import { time } from '../cli/flags/time.ts'
+import { hasTargetFlag, type LiveOptions } from '../config/inventory/target.ts'
 import { writeHtmlReport } from '../datadir/write/write-page.ts'
 import type { CollectedBundle } from '../operations/diagnose/collect/collect.ts'
 import { defaultEvidence } from '../operations/diagnose/default-evidence.ts'
@@ -71,9 +72,10 @@ export default class Diagnose extends ZkopsCommand {
     const { argv, flags } = await this.parse(Diagnose)
     const zone = flags['time-zone']
     const timeZone = zone === undefined ? undefined : { name: zone, zone: parseTimeZone(zone) }
-    const live = { ...liveOptions({ ...flags, config: undefined }), state: flags.state }
+    const options = liveOptions({ ...flags, config: undefined })
+    const liveTarget = async () => ({ ...(await this.targets.live(options)), state: flags.state })
     const paths = [...(argv as string[])]
-    const evidence = flags.collect ? 'hosts' : await defaultEvidence(paths, live)
+    const evidence = flags.collect ? 'hosts' : await this.defaultEvidence(paths, options)
     const hasCollectFlag = flags.since !== undefined || flags.save !== undefined
     if (evidence !== 'hosts' && hasCollectFlag) {
       throw new ZkopsError('usage', `--${flags.since ? 'since' : 'save'} requires --collect`)
@@ -82,7 +84,12 @@ export default class Diagnose extends ZkopsCommand {
     let bundle: CollectedBundle | undefined
     if (evidence === 'hosts') {
       const { collectBundle } = await import('../operations/diagnose/collect/collect.ts')
-      bundle = await collectBundle({ live, sinceMs: flags.since?.timeMs, save: flags.save, ...this.context })
+      bundle = await collectBundle({
+        live: await liveTarget(),
+        sinceMs: flags.since?.timeMs,
+        save: flags.save,
+        ...this.context,
+      })
       paths.push(bundle.directory)
       if (flags.save !== undefined) this.note(`Saved the bundle as ${flags.save}.`)
     }
@@ -90,7 +97,7 @@ export default class Diagnose extends ZkopsCommand {
     const result = await diagnoseIncident({
       paths,
       // A bundle contains its own health check.
-      live: evidence === 'ports' ? live : undefined,
+      live: evidence === 'ports' ? await liveTarget() : undefined,
       inventory: flags.inventory,
       collected: bundle?.target,
       timeZone,
@@ -106,5 +113,12 @@ export default class Diagnose extends ZkopsCommand {
     process.exitCode = exitCodeOfFindings(result.findings)
     if (evidence !== 'files' || result.configs.length > 0) this.exitAfterOutput()
     return result
+  }
+
+  /** With paths, only a flag adds an ensemble. */
+  private async defaultEvidence(paths: readonly string[], options: LiveOptions): Promise<'files' | 'ports' | 'hosts'> {
+    const isNamed = hasTargetFlag(options)
+    const target = isNamed || paths.length === 0 ? await this.targets.hostsIfAny(options) : undefined
+    return defaultEvidence(paths, target, { hasTargetFlag: isNamed })
   }
 }

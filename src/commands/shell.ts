@@ -35,6 +35,7 @@ export default class Shell extends ShellCommand {
   protected override readonly jsonAlternative: string = '--json on a line of the shell'
 
   private session: ShellSession | undefined
+  private targetName = ''
   /** Every command gets these flags. */
   private inheritedFlags: readonly Token[] = []
   private readonly position = navigation(() => this.session!.tree, SHELL_VERBS, ZKCLI_SYNTAX)
@@ -44,6 +45,7 @@ export default class Shell extends ShellCommand {
     if (isInteractive()) this.note('Type "help" to list the commands, and press Tab to complete a path.')
     await this.interpret({
       ...this.position,
+      prompt: () => `${this.targetName} ${this.position.path()}`,
       evaluate: (words, signal) => this.evaluate(words, signal),
       history: isInteractive() ? readHistory() : [],
       remember: addToHistory,
@@ -55,7 +57,10 @@ export default class Shell extends ShellCommand {
   private async connect(argv: readonly string[]): Promise<void> {
     const { flags } = await this.parse(Shell, [...argv])
     const previousSession = this.session
-    this.session = await openShellSession(liveOptions(flags), liveContext(this.signal))
+    const targets = this.newResolver()
+    this.session = await openShellSession(await targets.live(liveOptions(flags)), liveContext(this.signal))
+    this.targets = targets
+    this.targetName = targets.shown!.name
     this.inheritedFlags = tokenize('shell', { ...Shell.baseFlags, ...Shell.flags }, argv)
     await previousSession?.close()
   }
@@ -79,7 +84,7 @@ export default class Shell extends ShellCommand {
     }
     const line = await shellLine(words, { cwd: this.position.path(), flags: this.inheritedFlags }, this.program)
     const command = await this.program.create(line)
-    await command.runInShell(signal)
+    await command.runInShell(signal, this.targets)
   }
 
   private async logIn(scheme: string | undefined, credentials = ''): Promise<void> {

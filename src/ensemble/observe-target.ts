@@ -1,4 +1,4 @@
-/* Resolves the flags of a live command to a target and queries its members. */
+/* Queries the members of a target. */
 
 import { observeEnsemble } from '../net/observe/ensemble.ts'
 import type { Membership } from '../net/observe/membership.ts'
@@ -13,10 +13,8 @@ import { isSharedLoopback } from '../net/observe/shared-loopback.ts'
 import { distinctBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import { type Access, accessOf } from './access.ts'
-import { type FoundTarget, findTarget, type LiveOptions, type Target } from './inventory/target.ts'
+import type { FoundTarget, Target } from './inventory/target.ts'
 import { type Overview, overviewOf } from './overview.ts'
-
-export type { LiveOptions } from './inventory/target.ts'
 
 export interface ObservedTarget extends FoundTarget {
   /** The name in the inventory, or else the addresses that were queried. */
@@ -25,11 +23,6 @@ export interface ObservedTarget extends FoundTarget {
   readonly tookMs: number
   /** Why no session may be opened. */
   readonly writeHazard?: string | undefined
-}
-
-/** Throws `usage.*`, `input.*`; members that do not answer are part of the result. */
-export async function observeTarget(options: LiveOptions, signal: AbortSignal): Promise<ObservedTarget> {
-  return observeFound(await findTarget(options), { signal })
 }
 
 export interface FoundOptions extends Omit<ObserveOptions, keyof Access | 'discover'> {
@@ -103,10 +96,6 @@ function preferredMembership(reported: Membership | null, earlierSample: FoundOp
 export function targetName({ ensemble, name, connect }: Target): string {
   return ensemble ?? name ?? connect.map(hostPort).join(',')
 }
-
-/** The target's name in results. Throws `usage.*` and `input.*`. */
-export const nameOfTarget = async (options: LiveOptions): Promise<string> =>
-  targetName((await findTarget(options)).target)
 
 /** The specified members and their ports. A connect string provides only the client addresses. */
 export function memberAddressesOf(target: Target): readonly MemberAddress[] {

@@ -18,7 +18,7 @@ import { orUndefined } from '../net/observe/source.ts'
 import type { Finding } from '../support/finding.ts'
 import { accessOf } from './access.ts'
 import { markTlsProblems } from './examine-members.ts'
-import { findTarget, type LiveOptions } from './inventory/target.ts'
+import type { FoundTarget } from './inventory/target.ts'
 import { observeFound } from './observe-target.ts'
 import { noAnswerError } from './outage.ts'
 import { memberName } from './overview.ts'
@@ -61,8 +61,7 @@ export interface RunningConfig {
 }
 
 /** Throws `usage.*`, `input.*`, and `server.refused` when no member answers. */
-export async function runningConfig(options: LiveOptions, signal: AbortSignal): Promise<RunningConfig> {
-  const foundTarget = await findTarget(options)
+export async function runningConfig(foundTarget: FoundTarget, signal: AbortSignal): Promise<RunningConfig> {
   const access = { ...(await accessOf(foundTarget.target)), signal }
   const { name, overview, findings } = await observeFound(foundTarget, { observers: true, access, signal })
   const respondingMembers = overview.members.filter(({ answer }) => answer !== null)

@@ -1,6 +1,6 @@
 /*
- * Opens a session with the target of a live command: finds the target, reads or prompts for its password, and sets up
- * TLS. The session is always closed afterwards.
+ * Opens a session with the target of a live command: reads or prompts for its password, and sets up TLS.
+ * The session is always closed afterwards.
  */
 
 import { clientAddresses } from '../config/inventory/target.ts'
@@ -12,9 +12,7 @@ import { quoted } from '../support/shell-words.ts'
 import { announce } from '../support/warn.ts'
 import { accessOf } from './access.ts'
 import { passwordOf, type SecretPrompt } from './inventory/password.ts'
-import { type FoundTarget, findTarget, type LiveOptions, type Target } from './inventory/target.ts'
-
-export type { LiveOptions } from './inventory/target.ts'
+import type { FoundTarget, Target } from './inventory/target.ts'
 
 export type SessionAuth = NonNullable<SessionOptions['auth']>
 
@@ -54,13 +52,12 @@ function sessionAddresses({ source, servers, connect, tls }: Target): Target['co
   return confirmedAddresses.length > 0 ? confirmedAddresses : connect
 }
 
-/** Runs `work` in a session, and then closes the session. Throws as findTarget and withSession do. */
+/** Runs `work` in a session, and then closes the session. Throws as `sessionAccess` and `withSession` do. */
 export async function withLiveSession<T>(
-  options: LiveOptions | FoundTarget,
+  { target, findings }: FoundTarget,
   { prompt, auth, signal, readOnly = false, onConnection }: LiveContext,
   work: (live: LiveSession, sessionOptions: SessionOptions) => Promise<T>,
 ): Promise<T> {
-  const { target, findings } = 'target' in options ? options : await findTarget(options)
   const { chroot } = target
   const connect = sessionAddresses(target)
   // Any `auth` of the caller, including null for no login, replaces the target's, so no password is read or prompted

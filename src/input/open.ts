@@ -5,7 +5,8 @@
  */
 
 import type { RepositorySource, TreeRequest } from '../backup/source.ts'
-import type { LiveOptions, Selector } from '../config/inventory/target.ts'
+import type { TargetBase } from '../config/inventory/build-target.ts'
+import type { LazyTarget } from '../config/inventory/target.ts'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
 import type { ReadLogsOptions, ReadOptions } from '../datadir/read/read-logs.ts'
 import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
@@ -17,16 +18,39 @@ import { logInput } from './logs.ts'
 import type { MemberLocation } from './member/open.ts'
 import { openTree } from './tree.ts'
 
-/** The values of --member, and of the flags that select its ensemble. */
-export interface MemberSelection extends Selector {
+/** The values of --member, and the ensemble that they refer to. */
+export interface MemberSelection {
+  readonly target: LazyTarget
   /** Undefined selects every member. */
   readonly ids: readonly number[] | undefined
 }
 
+export interface DefaultFiles {
+  readonly config: string | undefined
+  readonly member: MemberSelection | undefined
+}
+
+/** The files of the command's target. `connect` and `sudo` are the flags that cannot apply to a path. */
+export interface DefaultSource {
+  readonly connect?: string | undefined
+  readonly sudo?: boolean | undefined
+  files(): Promise<DefaultFiles>
+}
+
+/** The ensemble whose chroot and `backup` settings apply to a tree. */
+export interface TreeEnsemble {
+  /** A flag names the ensemble. */
+  readonly isNamed: boolean
+  /** Undefined if only a host could describe it. */
+  listed(): Promise<TargetBase | undefined>
+  /** The files of one of its members. */
+  files(): Promise<DefaultFiles>
+}
+
 export interface DataRequest extends Omit<LayoutOptions, 'directory'> {
   readonly member?: MemberSelection | undefined
-  /** Selects the server whose files are read if the request names no input. Without it, there is no default. */
-  readonly fallback?: Selector | undefined
+  /** The files that are read if the request names no input. Without it, there is no default. */
+  readonly fallback?: DefaultSource | undefined
   /** A member that `openSides` has opened. It replaces every other input. */
   readonly opened?: MemberLocation | undefined
   /** The values of --repo and its related flags. */
@@ -37,8 +61,7 @@ export interface TreeLocation extends DataRequest, Partial<TreeRequest>, Pick<Da
   readonly location?: string | undefined
   /** If `logDir` is the dataDir, it need not contain logs, and no other directory is searched for them. */
   readonly mayLackLogs?: boolean
-  /** Selects the ensemble whose chroot and `backup` settings apply. */
-  readonly live?: LiveOptions
+  readonly live?: TreeEnsemble
   /** The tree is written to that ensemble, so the chroot applies even if no flag names it. */
   readonly isForLive?: boolean
 }
@@ -92,6 +115,5 @@ async function withDefault<Request extends AnyRequest>(request: Request): Promis
   const paths = [directory, location, ...logPaths, config, logDir, repository?.repo]
   requireLocalPaths(fallback, paths)
   if (paths.some((path) => path !== undefined)) return request
-  const { defaultFiles } = await import('./default.ts')
-  return { ...request, ...(await defaultFiles(fallback)) }
+  return { ...request, ...(await fallback.files()) }
 }

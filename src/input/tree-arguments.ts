@@ -1,34 +1,28 @@
 /* Tells the input from the znode path in `zkops snapshot ls [PLACE] [PATH]` and its relatives. */
 import { existsSync } from 'node:fs'
-import { type Selector, selectorOf } from '../config/inventory/target.ts'
 import { attemptUnless, ZkopsError } from '../support/errors.ts'
 import { parseZnodePath } from '../support/znode-path.ts'
-
-interface TreeFlags extends Selector {
-  readonly config?: string | undefined
-  readonly member?: number | undefined
-}
+import type { DataRequest } from './open.ts'
 
 /** Throws `usage`. */
 export async function treeArguments(
   { place, path }: Readonly<Record<'place' | 'path', string | undefined>>,
-  flags: TreeFlags,
+  request: DataRequest,
 ): Promise<{ readonly location: string | undefined; readonly path: string }> {
-  const isPathOnly = place !== undefined && path === undefined && (await isZnodePath(place, flags))
+  const isPathOnly = place !== undefined && path === undefined && (await isZnodePath(place, request))
   return isPathOnly
     ? { location: undefined, path: parseZnodePath(place) }
     : { location: place, path: parseZnodePath(path ?? '/') }
 }
 
 /** A single argument is the znode path if a flag names the input, or if it cannot be a file and there is a default. */
-async function isZnodePath(argument: string, flags: TreeFlags): Promise<boolean> {
-  const namesInput = [flags.config, flags.member, flags.connect].some((flag) => flag !== undefined)
-  if (namesInput || flags.sudo) return true
+async function isZnodePath(argument: string, { config, member, fallback }: DataRequest): Promise<boolean> {
+  const namesInput = [config, member, fallback?.connect].some((flag) => flag !== undefined)
+  if (namesInput || fallback?.sudo) return true
   if (!argument.startsWith('/') || (await mayBeFile(argument))) return false
 
-  const { defaultFiles } = await import('./default.ts')
-  const { config, member } = await defaultFiles(selectorOf(flags))
-  return config !== undefined || member !== undefined
+  const files = await fallback?.files()
+  return files?.config !== undefined || files?.member !== undefined
 }
 
 /** A mistyped file must stay an error, so it is enough that its first directory exists. */

@@ -13,6 +13,7 @@ const ORDER = [
   ...'support schemas formats tree config quorum io datadir net sandbox'.split(' '),
   ...'ensemble change znodes apps backup input serverlog'.split(' '),
   ...TOPICS.map((topic) => `operations/${topic}`),
+  'target',
   'render',
   'cli',
   'commands',
@@ -21,7 +22,7 @@ const ORDER = [
 /** Imports that the order would allow, but that would put I/O into renderers or ZooKeeper logic into the frame. */
 const SKIPS = {
   render: ({ to, typeOnly }) => !typeOnly && /^(io|datadir|config|net|sandbox|tree)\//.test(to) && !isPure(to),
-  cli: ({ to }) => !/^(support|render|cli)\//.test(to),
+  cli: ({ to }) => !/^(support|target|render|cli)\//.test(to),
   commands: ({ to }) => /^(formats|tree|net|sandbox)\//.test(to),
 }
 
@@ -55,6 +56,23 @@ test('no import points to a later directory', () => {
 
 test('renderers, the CLI frame and commands stay above the operations', () => {
   expect(named(imports.filter((one) => SKIPS[layerOf(one.from)]?.(one)))).toEqual([])
+})
+
+/** The modules that search for a target: the resolver, the discovery on hosts, and the search for zkops.yaml. */
+const RESOLVER = /^target\//
+const SEARCH = /^ensemble\/(discovery\/(discover|ask|this-host|ssh|pods|containers|local-report)|inventory\/find)\.ts$/
+const SEARCHES_WITHOUT_A_TARGET = [
+  // A hint for a missing file, the file that `init` writes, and the completion of names.
+  'input/missing-file.ts imports ensemble/discovery/discover.ts',
+  'operations/config/inventory/init.ts imports ensemble/inventory/find.ts',
+  'operations/meta/complete/answers.ts imports ensemble/inventory/find.ts',
+]
+
+test('only the CLI frame resolves a target, and nothing else searches for one', () => {
+  const outsideResolver = imports.filter(({ from }) => !RESOLVER.test(from))
+  expect(named(outsideResolver.filter(({ from, to }) => RESOLVER.test(to) && layerOf(from) !== 'cli'))).toEqual([])
+  const searches = outsideResolver.filter(({ from, to }) => SEARCH.test(to) && !from.startsWith('ensemble/discovery/'))
+  expect(named(searches).sort()).toEqual(SEARCHES_WITHOUT_A_TARGET)
 })
 
 test('the log scanner is in no import cycle', () => {

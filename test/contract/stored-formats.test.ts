@@ -2,6 +2,7 @@
  * Files stored by the released build (recorded by scripts/stored-fixtures) must keep working, and files of an unknown
  * format version must be reported. The assertions use codes and JSON fields, so that messages can be reworded.
  */
+
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,6 +11,7 @@ import { readUndoFile } from '../../src/change/znodes/read-undo-file.ts'
 import { prepareResume } from '../../src/operations/reconfig/resume.ts'
 import { prepareSaved, readSavedPlan } from '../../src/operations/reconfig/saved-plan.ts'
 import { zkops } from '../helpers/cli/run.ts'
+import { findTarget } from '../helpers/cli/target.ts'
 import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 import { extractStored } from '../helpers/fixtures/stored.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
@@ -140,7 +142,7 @@ describe.each(['reconfig', 'roll'] as const)('the journal of a %s', { tags: ['sl
 
 describe('the removal of observer 4', { tags: ['slow'] }, () => {
   const context = { prompt: () => Promise.reject(new Error('asked')), signal: new AbortController().signal }
-  const live = () => ({ connect: model.ensemble.connect, authUser: 'super', timeoutMs: 2000 })
+  const live = () => findTarget({ connect: model.ensemble.connect, authUser: 'super', timeoutMs: 2000 })
   const line = (id: number, role?: string): string => model.ensemble.servers.get(id)!.line(role)
 
   /** Replaces the recorded addresses with those of the model. */
@@ -167,7 +169,10 @@ describe('the removal of observer 4', { tags: ['slow'] }, () => {
     model.ensemble.begin([1, 2, 3], observers)
     edit(JOURNALS.reconfig, relocated)
     interrupt(JOURNALS.reconfig, lines)
-    const { change } = await prepareResume({ live: live(), journal: undefined, accept: [], strict: false }, context)
+    const { change } = await prepareResume(
+      { live: await live(), journal: undefined, accept: [], strict: false },
+      context,
+    )
     expect(change.refused).toBeNull()
     await change.apply()
     expect(model.ensemble).toMatchObject({ lines: [line(1), line(2), line(3)], changes: requests })
@@ -177,7 +182,7 @@ describe('the removal of observer 4', { tags: ['slow'] }, () => {
   test('is applied from the saved plan', async () => {
     // The checksum covers the recorded addresses, so they are replaced after it was verified.
     const saved = JSON.parse(relocated(JSON.stringify(await readSavedPlan(join(root, 'state/plan.json')))))
-    const { change } = await prepareSaved(saved, { live: live(), strict: false }, context)
+    const { change } = await prepareSaved(saved, { live: await live(), strict: false }, context)
     expect(change.refused).toBeNull()
     await change.apply()
     expect(model.ensemble).toMatchObject({ lines: [line(1), line(2), line(3)], changes: 1 })

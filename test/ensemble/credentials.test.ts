@@ -1,15 +1,17 @@
 /* From flags, client properties and the inventory to the material that connections use. */
+
 import { execFileSync } from 'node:child_process'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { LiveOptions, Target } from '../../src/config/inventory/target.ts'
 import { type Access, accessOf } from '../../src/ensemble/access.ts'
-import { findTarget, type LiveOptions, type Target } from '../../src/ensemble/inventory/target.ts'
 import { sessionEndpoint } from '../../src/net/observe/source.ts'
 import { onWarning } from '../../src/support/warn.ts'
 import { createCertificates } from '../helpers/certificates/client-tls.ts'
+import { findTarget } from '../helpers/cli/target.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'zkops-credentials-'))
 const path = (name: string): string => join(directory, name)

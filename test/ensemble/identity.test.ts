@@ -1,4 +1,5 @@
 /* Two inventories whose ensembles have the same name share no record on this machine. The members are mocks. */
+
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -6,11 +7,11 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { journalsOf } from '../../src/change/ensemble/find.ts'
 import { runChange } from '../../src/change/ensemble/runner.ts'
 import { type EnsembleName, ensembleName, isSameEnsemble } from '../../src/ensemble/identity.ts'
-import { findTarget } from '../../src/ensemble/inventory/target.ts'
 import { startMaintenance } from '../../src/ensemble/state/silence.ts'
 import { checkHealth } from '../../src/operations/health/check.ts'
 import { forgetEnsemble } from '../../src/operations/sandbox/forget.ts'
 import { LOSES_NOTHING, makePlan } from '../../src/support/change.ts'
+import { findTarget } from '../helpers/cli/target.ts'
 import { FakeEnsemble } from '../helpers/mocks/fake-ensemble.ts'
 
 const HOSTS: EnsembleName = { ensemble: 'main', members: ['a:1', 'b:1'], inventory: '/prod.yaml' }
@@ -52,7 +53,8 @@ describe('two ensembles with one name', { tags: ['slow'] }, () => {
   })
 
   async function check({ inventory }: { inventory: string }, more: { state?: string; server?: number } = {}) {
-    const options = { inventory, state: undefined, server: undefined, local: false, splayMs: 0, signal, ...more }
+    const live = await findTarget({ inventory })
+    const options = { live, state: undefined, server: undefined, local: false, splayMs: 0, signal, ...more }
     const { state, findings, silence } = await checkHealth({ ...options, only: [], skip: [], warn: [], critical: [] })
     const codes = findings.map(({ code }) => code).filter((code) => /leader-changed|state-/.test(code))
     return { state: state!, codes, silence }
@@ -85,7 +87,12 @@ describe('two ensembles with one name', { tags: ['slow'] }, () => {
   test('a maintenance window applies to its hosts, also through a copy of the inventory', async () => {
     const copy = { inventory: join(home, 'copy.yaml') }
     cpSync(first.inventory, copy.inventory)
-    await startMaintenance({ inventory: first.inventory, state: undefined, forMs: 3_600_000, why: 'patching' })
+    await startMaintenance({
+      live: await findTarget({ inventory: first.inventory }),
+      state: undefined,
+      forMs: 3_600_000,
+      why: 'patching',
+    })
     const whys = async () => [await check(second), await check(copy)].map(({ silence }) => silence?.why)
     expect([await whys(), await whys()]).toEqual([0, 1].map(() => [undefined, 'patching']))
   })

@@ -1,12 +1,13 @@
 /* The host of a member that lists itself as 0.0.0.0. The other member is a mock. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readMember } from '../../src/config/files/read-member.ts'
 import { numberedHost } from '../../src/config/wildcard-hosts.ts'
-import { findTarget } from '../../src/ensemble/inventory/target.ts'
 import { targetName } from '../../src/ensemble/observe-target.ts'
+import { findTarget } from '../helpers/cli/target.ts'
 import { fakeMember, fakeResponses, LOOKING_RESPONSES } from '../helpers/mocks/fake-member.ts'
 
 function configWith(lines: readonly string[], myid?: number): string {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { runningConfig } from '../../src/ensemble/running-config.ts'
+import { findTarget } from '../helpers/cli/target.ts'
 import { fakeMember, fakeResponses } from '../helpers/mocks/fake-member.ts'
 
 test('the settings come from an AdminServer that answers later than srvr (mocks)', { tags: ['slow'] }, async () => {
@@ -27,6 +28,6 @@ test('the settings come from an AdminServer that answers later than srvr (mocks)
   const ports = { client: member.port, admin: (admin.address() as AddressInfo).port }
   const inventory = join(directory, 'zkops.yaml')
   writeFileSync(inventory, JSON.stringify({ ensembles: { a: { servers: [{ id: 1, host: '127.0.0.1', ports }] } } }))
-  const { members } = await runningConfig({ inventory }, new AbortController().signal)
+  const { members } = await runningConfig(await findTarget({ inventory }), new AbortController().signal)
   expect(members.map(({ settings }) => settings.get('dataDir'))).toEqual(['/data/version-2'])
 })

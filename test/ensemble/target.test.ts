@@ -2,10 +2,11 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import type { LiveOptions } from '../../src/config/inventory/target.ts'
 import { findInventory } from '../../src/ensemble/inventory/find.ts'
 import { passwordOf } from '../../src/ensemble/inventory/password.ts'
 import { readInventory } from '../../src/ensemble/inventory/read.ts'
-import { findTarget, type LiveOptions } from '../../src/ensemble/inventory/target.ts'
+import { findTarget } from '../helpers/cli/target.ts'
 
 let root: string
 beforeEach(() => {

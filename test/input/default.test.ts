@@ -1,24 +1,7 @@
-import { afterEach, expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { swallowedPath } from '../../src/cli/flags/doctor.ts'
-import { addressOf } from '../../src/input/default.ts'
 import { nearestNames } from '../../src/input/missing-file.ts'
 import { undoScope } from '../../src/operations/data/repair/undo-scope.ts'
-
-afterEach(() => void vi.unstubAllEnvs())
-
-test.each([
-  [{}, {}, 'local://'],
-  [{}, { ZKOPS_CONNECT: 'ssh://zk1' }, 'ssh://zk1'],
-  [{ connect: 'docker://zk' }, { ZKOPS_ENSEMBLE: 'prod' }, 'docker://zk'],
-  [{ ensemble: 'prod' }, { ZKOPS_CONNECT: 'ssh://zk1' }, undefined],
-  [{ connect: 'zk1:2181' }, {}, undefined],
-  [{}, { ZKOPS_ENSEMBLE: 'prod' }, undefined],
-  [{}, { ZKOPS_CONNECT: 'zk1:2181' }, undefined],
-  [{}, { ZKOPS_NO_LOCAL: '1' }, undefined],
-])('with %j and %j, an offline command without a path takes %s', (flags, variables, address) => {
-  for (const [name, value] of Object.entries({ ZKOPS_NO_LOCAL: '', ...variables })) vi.stubEnv(name, value)
-  expect(addressOf(flags)).toBe(address)
-})
 
 test.each([
   ['log.100', ['log.f0', 'log.200']],

@@ -1,4 +1,5 @@
 /* What --member transfers, and what it leaves behind. The member is a stand-in: see ExecMember. */
+
 import { spawn, spawnSync } from 'node:child_process'
 import {
   chmodSync,
@@ -14,11 +15,14 @@ import {
 import { join } from 'node:path'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { expect, test } from 'vitest'
+import { treeEnsemble } from '../../src/cli/default-input.ts'
 import { openMembers, type RemoteCopy } from '../../src/input/member/open.ts'
 import { openInput } from '../../src/input/open.ts'
 import { deferredFiles } from '../../src/io/deferred-files.ts'
+import { Resolver } from '../../src/target/resolver.ts'
 import { create, log, record, writeOldFile } from '../helpers/builders/log.ts'
 import { BIN, type CliResult, leftovers, run, zkops, zkopsProcess } from '../helpers/cli/run.ts'
+import { lazyTarget } from '../helpers/cli/target.ts'
 import { READ_OPTIONS } from '../helpers/commands/backup.ts'
 import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 import { until } from '../helpers/hosts/until.ts'
@@ -70,7 +74,7 @@ test('a complete copy takes one transfer, and a second copy links the unchanged 
   utimesSync(logOf(member, 1), 1000, 1000.25)
   const files = [0, 1, 2, 3].map((index) => logOf(member, index)).concat(recent)
   const copy = async (reuse?: RemoteCopy): Promise<RemoteCopy> => {
-    const selection = { ensemble: 'prod', inventory: member.inventory, ids: [1] }
+    const selection = { target: lazyTarget({ ensemble: 'prod', inventory: member.inventory }), ids: [1] }
     const { remote } = (await openMembers(selection, { ...READ_OPTIONS, mayEvict: false, reuse }))[0]!
     const before = member.calls
     await remote.fetchAll()
@@ -138,7 +142,7 @@ test('an export applies the chroot and the backup settings of the inventory', as
     expect(stdout.match(/(?<="(path|chroot)":")[^"]*/g), stderr).toEqual(['/', '/solr', '/', '/configs'])
   }
   expect(await inRoot('znode diff repo zk/conf/zoo.cfg')).toMatchObject({ exitCode: 0 })
-  const live = { inventory: member.inventory }
+  const live = treeEnsemble({ inventory: member.inventory }, new Resolver())
   expect(await openInput({ ...READ_OPTIONS, live, isForLive: true }, 'tree')).toMatchObject({
     kind: 'repository',
     chroot: '/solr',

@@ -8,6 +8,7 @@ import { observeEnsemble } from '../../src/net/observe/ensemble.ts'
 import { observeMember } from '../../src/net/observe/member.ts'
 import { type MemberAddress, stateOf } from '../../src/net/observe/model.ts'
 import { checkHealth } from '../../src/operations/health/check.ts'
+import { findTarget } from '../helpers/cli/target.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import {
   barrier,
@@ -217,10 +218,11 @@ test('a thousand checks leak no sockets, timers or memory', {
   const folder = mkdtempSync(join(tmpdir(), 'zkops-leak-'))
   const connect = `127.0.0.1:${member.port}`
   const lists = { warn: [], critical: [], only: [], skip: [] }
-  const options = { ...lists, connect, state: join(folder, 'state.json'), server: undefined, local: false, splayMs: 0 }
+  const options = { ...lists, state: join(folder, 'state.json'), server: undefined, local: false, splayMs: 0 }
   const { signal } = new AbortController()
   const check = async (times: number) => {
-    for (let i = 0; i < times; i++) await checkHealth({ ...options, timeoutMs: 500, signal })
+    for (let i = 0; i < times; i++)
+      await checkHealth({ ...options, live: await findTarget({ connect, timeoutMs: 500 }), signal })
   }
   const heap = () => {
     globalThis.gc?.()
@@ -230,7 +232,8 @@ test('a thousand checks leak no sockets, timers or memory', {
   const resources = process.getActiveResourcesInfo().length
   const before = heap()
   await check(FULL ? 1000 : 150)
-  await checkHealth({ ...options, connect: `${connect},127.0.0.1:${silent.port}`, timeoutMs: 300, signal })
+  const withSilent = await findTarget({ connect: `${connect},127.0.0.1:${silent.port}`, timeoutMs: 300 })
+  await checkHealth({ ...options, live: withSilent, signal })
   // sockets of the fake's side end a moment later
   await new Promise((resolve) => setTimeout(resolve, 100))
   expect(process.getActiveResourcesInfo().length).toBeLessThanOrEqual(resources + 10)

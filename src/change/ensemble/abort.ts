@@ -1,7 +1,6 @@
 /* Aborts an unfinished roll or reconfig, and reports the command that undoes its steps. */
 
 import { ensembleName } from '../../ensemble/identity.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type JournalOptions, unfinishedChange } from './find.ts'
@@ -25,7 +24,7 @@ export async function abortChange<J extends Journal>(
   options: JournalOptions,
   cleanUp?: (journal: J) => Promise<readonly Check[] | undefined>,
 ): Promise<ChangeAborted> {
-  const { target } = await findTarget(options.live)
+  const { target } = options.live
   const name = ensembleName(target)
   const { ensemble } = name
   const journal = await unfinishedChange<J>(kind, name, options.journal)

@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { type EnsembleName, isSameEnsemble } from '../../ensemble/identity.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { appDirectoryError } from '../../support/app-directory.ts'
 import { isKind, systemErrorCode, unlessError, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -70,7 +70,7 @@ export async function findJournal(id: string): Promise<Journal> {
 }
 
 export interface JournalOptions {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   /** The id of a journal; undefined selects the newest unfinished one of the ensemble. */
   readonly journal: string | undefined
 }

@@ -1,6 +1,6 @@
 /* Checks ensemble changes against the owner and end time of a maintenance window (`zkops maintenance start`). */
 
-import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
 import { maintenanceOf } from '../../ensemble/state/find-window.ts'
 import type { Silence } from '../../ensemble/state/silence.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -18,9 +18,8 @@ export const MAINTENANCE_FINDINGS = {
   },
 } satisfies FindingCatalogue
 
-/** Like `findTarget`, but adds a finding if another user has a maintenance window on the ensemble. */
-export async function findTargetToChange(live: LiveOptions): Promise<FoundTarget> {
-  const found = await findTarget(live)
+/** Adds a finding if another user has a maintenance window on the ensemble. */
+export async function withWindowFinding(found: FoundTarget): Promise<FoundTarget> {
   const activeWindow = await maintenanceOf(found.target)
   if (activeWindow === null || activeWindow.by === userName()) return found
   const { by, until, why } = activeWindow

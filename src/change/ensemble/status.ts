@@ -1,7 +1,7 @@
 /* Shows the changes that were started from this machine, according to their journals. */
 
 import { ensembleName } from '../../ensemble/identity.ts'
-import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { journalsOf, unreadableJournalFindings } from './find.ts'
@@ -42,14 +42,14 @@ export interface Changes {
 }
 
 export interface ChangesOptions {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   /** Include finished changes. */
   readonly all: boolean
 }
 
 /** Queries no server. Throws the errors of `findTarget`. */
 export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: ChangesOptions): Promise<Changes> {
-  const { target, findings } = await findTarget(live)
+  const { target, findings } = live
   const name = ensembleName(target)
   const journals = await journalsOf(name)
   const selectedJournals = journals.filter(

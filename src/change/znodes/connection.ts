@@ -1,13 +1,7 @@
 /* The session of all znode commands. It survives elections and session expiry, and repeats reads that they interrupt. */
 
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
-import {
-  type LiveContext,
-  type LiveOptions,
-  type LiveSession,
-  prefixChroot,
-  withLiveSession,
-} from '../../ensemble/session.ts'
+import { type LiveContext, type LiveSession, prefixChroot, withLiveSession } from '../../ensemble/session.ts'
 import type { ConnectionEvent, Session, SessionOptions } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
@@ -49,17 +43,17 @@ export interface SharedConnection {
   close(): Promise<void>
 }
 
-/** The connection that the commands of a shell share, with the options that opened it. */
-let shell: { readonly optionsJson: string; readonly connection: Connection } | undefined
+/** The connection that the commands of a shell share, with its target. */
+let shell: { readonly found: FoundTarget; readonly connection: Connection } | undefined
 
-/** Until it is closed, `withConnection` uses this connection for the same options. Throws as `withLiveSession` does. */
-export function shareConnection(options: LiveOptions, context: LiveContext): Promise<SharedConnection> {
+/** Until it is closed, `withConnection` uses this connection for the same target. Throws as `withLiveSession` does. */
+export function shareConnection(found: FoundTarget, context: LiveContext): Promise<SharedConnection> {
   // A connection lasts only as long as the work that uses it. The outer promise hands the connection to the caller.
   // The inner promise is that work: it stays pending until `close` is called.
   return new Promise((resolve, reject) => {
     const holdOpen = (connection: Connection): Promise<void> =>
       new Promise((release) => {
-        shell = { optionsJson: JSON.stringify(options), connection }
+        shell = { found, connection }
         const close = (): Promise<void> => {
           if (shell?.connection === connection) shell = undefined
           release()
@@ -67,34 +61,29 @@ export function shareConnection(options: LiveOptions, context: LiveContext): Pro
         }
         resolve({ connection, close })
       })
-    const whenClosed = withNewConnection(options, { ...context, readOnly: true }, holdOpen).catch(reject)
+    const whenClosed = withNewConnection(found, { ...context, readOnly: true }, holdOpen).catch(reject)
   })
-}
-
-function sharedConnectionFor(options: LiveOptions | FoundTarget): Connection | undefined {
-  if (shell === undefined || 'target' in options) return undefined
-  return shell.optionsJson === JSON.stringify(options) ? shell.connection : undefined
 }
 
 /** Throws the errors of `withLiveSession`. */
 export async function withConnection<T>(
-  options: LiveOptions | FoundTarget,
+  found: FoundTarget,
   context: ConnectionContext,
   work: (connection: Connection) => Promise<T>,
 ): Promise<T> {
   const { signal, readOnly = false, sync = true } = context
-  const connection = sharedConnectionFor(options)
-  if (connection === undefined) return withNewConnection(options, context, work)
+  if (shell?.found !== found) return withNewConnection(found, context, work)
+  const { connection } = shell
 
   if (sync) await untilAborted(connection.recover(), signal)
   const needsWritableServer = connection.session().readOnly && !readOnly
-  if (needsWritableServer) return withNewConnection(options, context, work)
+  if (needsWritableServer) return withNewConnection(found, context, work)
   const read: Connection['read'] = (request) => untilAborted(connection.read(request), signal)
   return work({ ...connection, signal, read, isStale: () => connection.session().readOnly })
 }
 
 function withNewConnection<T>(
-  options: LiveOptions | FoundTarget,
+  found: FoundTarget,
   context: ConnectionContext,
   work: (connection: Connection) => Promise<T>,
 ): Promise<T> {
@@ -103,7 +92,7 @@ function withNewConnection<T>(
   const onConnection = (event: ConnectionEvent): void => {
     reconnectedReadOnly ||= event.type === 'restored' && event.readOnly
   }
-  return withLiveSession(options, { ...context, onConnection }, async (live, login) => {
+  return withLiveSession(found, { ...context, onConnection }, async (live, login) => {
     const recovering = new RecoveringSession(live, login, context)
     const session = (): Session => recovering.current
     const recover = (): Promise<void> => recovering.recover()

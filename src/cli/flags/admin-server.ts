@@ -18,7 +18,7 @@ export const ADMIN_SERVER = {
   'admin-password-file': flag('File whose first line is the password of --admin-auth-user.', '<file>'),
 }
 
-export function adminOptions(flags: FlagValues<typeof ADMIN_SERVER>) {
+export function adminOptions(flags: Partial<FlagValues<typeof ADMIN_SERVER>>) {
   return {
     tlsCa: flags['admin-tls-ca'],
     tlsCert: flags['admin-tls-cert'],

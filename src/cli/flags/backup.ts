@@ -1,4 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import type { Resolver } from '../../target/resolver.ts'
+import { targetFlagsOf } from '../default-input.ts'
 import { fileFlag, inGroup, textFlag } from './common.ts'
 import type { InputFlags } from './input.ts'
 
@@ -30,8 +32,10 @@ type RepositoryFlags = Pick<
   readonly recipient?: string[] | undefined
 }
 
-/** Converts the flags to options for `backupSettings`. */
-export function repositoryOptions(flags: RepositoryFlags) {
-  const { repo, identity, recipient, ensemble, inventory, connect, sudo } = flags
-  return { repo, endpoint: flags['s3-endpoint'], identity, recipients: recipient, ensemble, inventory, connect, sudo }
+/** Converts the flags to options for `backupSettings`. With --repo, the inventory is read only if a flag names it. */
+export async function repositoryOptions(flags: RepositoryFlags, targets: Resolver) {
+  const { repo, identity, recipient, ensemble, inventory } = flags
+  const usesInventory = ensemble !== undefined || inventory !== undefined || repo === undefined
+  const listed = usesInventory ? await targets.listedBackup(targetFlagsOf(flags)) : undefined
+  return { repo, endpoint: flags['s3-endpoint'], identity, recipients: recipient, listed }
 }

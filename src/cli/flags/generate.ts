@@ -37,7 +37,7 @@ export const MEMBERS = {
   server: Flags.string({
     summary: 'Members, as [ID=]HOST[:QUORUM:ELECTION[:ROLE]][;CLIENT]. Hosts without ids are numbered from 1.',
     multiple: true,
-    exactlyOne: ['server', 'inventory', 'connect'],
+    exclusive: ['inventory', 'connect'],
   }),
   ...INVENTORY_MEMBERS,
   ...ADDRESS,

@@ -5,6 +5,8 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { isHostAddress } from '../../support/host-address.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
+import type { Resolver } from '../../target/resolver.ts'
+import { defaultSource, type TargetFlags, targetFlagsOf } from '../default-input.ts'
 import { configFlag, directoryFlag, REPEATABLE } from './common.ts'
 
 /** Optional, because the configuration file can specify the directory instead. */
@@ -82,19 +84,16 @@ export const MEMBER = {
   inventory: { ...MEMBERS.inventory, dependsOn: ['member'] },
 }
 
-export interface MemberFlags {
+export interface MemberFlags extends TargetFlags {
   readonly member?: number | readonly number[] | undefined
-  readonly ensemble?: string | undefined
-  readonly inventory?: string | undefined
-  readonly connect?: string | undefined
-  readonly sudo?: boolean | undefined
 }
 
-/** Only a flag selects members. ZKOPS_ENSEMBLE alone never makes an offline command contact one. */
-export function membersOf({ member, ensemble, inventory, connect, sudo }: MemberFlags) {
+/** Undefined unless a flag selects members. Without --member, it selects all. */
+export function membersOf(flags: MemberFlags, targets: Resolver) {
+  const { member, ensemble, inventory, connect } = flags
   const usesInventory = [member, ensemble, inventory].some((flag) => flag !== undefined)
   if (!usesInventory && !isHostAddress(connect)) return undefined
-  return { ensemble, inventory, connect, sudo, ids: member === undefined ? undefined : [member].flat() }
+  return { target: targets.lazy(targetFlagsOf(flags)), ids: member === undefined ? undefined : [member].flat() }
 }
 
 export interface InputFlags extends MemberFlags {
@@ -109,20 +108,19 @@ export interface InputFlags extends MemberFlags {
 }
 
 /** Converts the flags to options for `openInput`. */
-export function inputOf(flags: InputFlags) {
+export function inputOf(flags: InputFlags, targets: Resolver) {
   const { at, config, 'log-dir': logDir, 'jute-maxbuffer': juteMaxbuffer = 0, repo, identity, timeline } = flags
   const repository = { repo, endpoint: flags['s3-endpoint'], identity, timeline }
   // Without --member, --ensemble has the meaning that the command gives it.
   const namesOneMember = typeof flags.member === 'number'
-  const member = namesOneMember ? membersOf(flags) : undefined
-  const { ensemble, inventory, connect, sudo } = flags
-  return { at, config, logDir, juteMaxbuffer, repository, member, fallback: { ensemble, inventory, connect, sudo } }
+  const member = namesOneMember ? membersOf(flags, targets) : undefined
+  return { at, config, logDir, juteMaxbuffer, repository, member, fallback: defaultSource(flags, targets) }
 }
 
 type ServersFlags = Omit<InputFlags, 'log-dir'> & { readonly 'log-dir': readonly string[] | undefined }
 
 /** The input of a command that takes the directories of several servers. */
-export function multiInputOf(argv: readonly unknown[], flags: ServersFlags) {
+export function multiInputOf(argv: readonly unknown[], flags: ServersFlags, targets: Resolver) {
   const { config, 'log-dir': logDirs, 'jute-maxbuffer': juteMaxbuffer = 0 } = flags
-  return { directories: argv as string[], config, logDirs, members: membersOf(flags), juteMaxbuffer }
+  return { directories: argv as string[], config, logDirs, members: membersOf(flags, targets), juteMaxbuffer }
 }

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { isHostAddress } from '../../support/host-address.ts'
+import type { Resolver } from '../../target/resolver.ts'
 import { BACKUP_SOURCE } from './backup.ts'
 import { configFlag, type FlagValues, znodePath } from './common.ts'
 import { inputOf, MEMBER } from './input.ts'
@@ -53,10 +54,20 @@ const OFFLINE_FLAGS = ['history', ...Object.keys({ ...BACKUP_SOURCE, ...TREE_FIL
 const LIVE_FLAGS = ['connect', 'ensemble', 'sync', 'heavy']
 
 /** Selects the files or the running ensemble. Throws `usage` if the flags name both. */
-export function inspectInput(inputPath: string | undefined, flags: InspectFlags, signal: AbortSignal) {
+export async function inspectInput(
+  inputPath: string | undefined,
+  flags: InspectFlags,
+  targets: Resolver,
+  signal: AbortSignal,
+) {
   const offlineFlag = flags.member === undefined ? firstPassed(OFFLINE_FLAGS, flags) : 'member'
   if (inputPath === undefined && offlineFlag === undefined) {
-    return { live: liveOptions(flags), context: liveContext(signal), sync: flags.sync, heavy: flags.heavy ?? false }
+    return {
+      live: await targets.live(liveOptions(flags)),
+      context: liveContext(signal),
+      sync: flags.sync,
+      heavy: flags.heavy ?? false,
+    }
   }
 
   const liveOnlyFlags = LIVE_FLAGS.filter((name) => !selectsFiles(name, flags))
@@ -71,7 +82,7 @@ export function inspectInput(inputPath: string | undefined, flags: InspectFlags,
   }
 
   const history = flags.history ? { sinceMs: flags.since?.timeMs, limit: flags.limit ?? DEFAULT_LIMIT } : undefined
-  return { tree: { ...inputOf(flags), location: inputPath }, history }
+  return { tree: { ...inputOf(flags, targets), location: inputPath }, history }
 }
 
 function firstPassed(names: readonly string[], flags: InspectFlags): string | undefined {

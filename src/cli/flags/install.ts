@@ -3,6 +3,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
+import type { Resolver } from '../../target/resolver.ts'
 import { duration, type FlagValues } from './common.ts'
 import type { MemberFlags } from './input.ts'
 import { type CREDENTIAL_FILES, credentialFileOptions } from './live.ts'
@@ -29,8 +30,9 @@ type InstallFlags = FlagValues<typeof INSTALL> &
   Partial<FlagValues<typeof CREDENTIAL_FILES>>
 
 /** Undefined without --install. */
-export function installOptions(flags: InstallFlags, context: TaskContext) {
+export async function installOptions(flags: InstallFlags, targets: Resolver, context: TaskContext) {
   const { install, wait, inventory, ensemble, connect, sudo } = flags
-  const live = { inventory, ensemble, connect, sudo, ...credentialFileOptions(flags) }
-  return install ? { live, waitMs: wait, ...context } : undefined
+  if (!install) return undefined
+  const live = await targets.live({ inventory, ensemble, connect, sudo, ...credentialFileOptions(flags) })
+  return { live, waitMs: wait, ...context }
 }

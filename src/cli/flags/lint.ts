@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import type { Resolver } from '../../target/resolver.ts'
 import { COMMA_SEPARATED, SERVER_USER } from './common.ts'
 import { type MemberFlags, membersOf } from './input.ts'
 
@@ -40,8 +41,9 @@ export function reachesLevel(findings: readonly Finding[], threshold: (typeof TH
 export function lintedMembers(
   paths: readonly unknown[],
   flags: MemberFlags & Record<'check-files' | 'detect', boolean>,
+  targets: Resolver,
 ) {
-  const members = paths.length > 0 && flags.member === undefined ? undefined : membersOf(flags)
+  const members = paths.length > 0 && flags.member === undefined ? undefined : membersOf(flags, targets)
   if (members === undefined) {
     if (paths.length === 0) throw new ZkopsError('usage', 'missing argument CONFIGS', { missing: 'files' })
     return undefined

@@ -59,10 +59,10 @@ export const LIVE = {
   ...ADMIN_SERVER,
 }
 
-type LiveFlags = FlagValues<typeof LIVE>
+export type LiveFlags = Partial<FlagValues<typeof LIVE>>
 
-/** Converts the flags to options for live operations. */
-export function liveOptions(flags: Pick<LiveFlags, keyof typeof RUNNING> & Partial<LiveFlags>) {
+/** Converts the flags to options for the resolver. */
+export function liveOptions(flags: LiveFlags) {
   const { ensemble, connect, config, inventory } = flags
   return {
     ensemble,
@@ -78,6 +78,8 @@ export function liveOptions(flags: Pick<LiveFlags, keyof typeof RUNNING> & Parti
     admin: adminOptions(flags),
   }
 }
+
+export { optionsAt } from '../../target/select.ts'
 
 /** Returns the password prompt and abort signal for a client session. */
 export function liveContext(signal: AbortSignal) {
@@ -115,7 +117,7 @@ export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
   throw new ZkopsError('usage', `${subject} --connect or --ensemble`)
 }
 
-export function credentialFileOptions(flags: Partial<Pick<LiveFlags, keyof typeof CREDENTIAL_FILES>>) {
+export function credentialFileOptions(flags: Pick<LiveFlags, keyof typeof CREDENTIAL_FILES>) {
   return {
     jaas: flags.jaas,
     clientConfig: flags['client-config'],

@@ -3,6 +3,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { isHostAddress, requireLocalPaths } from '../../support/host-address.ts'
+import type { Resolver } from '../../target/resolver.ts'
 import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
 import { HOLD } from './hold.ts'
 import { ADDRESS } from './input.ts'
@@ -37,14 +38,11 @@ export const MEMBER_CHANGE = {
   }),
 }
 
+type Paths = readonly (string | undefined)[]
 type MemberFlags = FlagValues<typeof MEMBER_TARGET> & Partial<FlagValues<typeof MEMBER_CHANGE & typeof HOLD>>
 
 /** Throws `usage` for a flag that has no effect without a member. `localFlags` also apply to local files. */
-function requireNoMemberFlags(
-  flags: MemberFlags,
-  paths: readonly (string | undefined)[],
-  localFlags: object = {},
-): void {
+function requireNoMemberFlags(flags: MemberFlags, paths: Paths, localFlags: object = {}): void {
   if (!('connect' in localFlags)) requireLocalPaths(flags, paths)
   const strayFlag = Object.keys({ ...MEMBER_CHANGE, ...HOLD }).find(
     (name) => !(name in localFlags) && flags[name as keyof MemberFlags] !== undefined,
@@ -52,8 +50,8 @@ function requireNoMemberFlags(
   if (strayFlag !== undefined) throw new ZkopsError('usage', `--${strayFlag} requires --member`)
 }
 
-/** Undefined without --member. Throws `usage` if one of the `paths`, which select local files, is passed too. */
-export function memberRequest(flags: MemberFlags, paths: readonly (string | undefined)[], localFlags?: object) {
+/** Like `memberRequest`, for work on a member's files that needs no client port. */
+export function memberFilesRequest(flags: MemberFlags, paths: Paths, targets: Resolver, localFlags?: object) {
   if (flags.member === undefined) {
     requireNoMemberFlags(flags, paths, localFlags)
     return undefined
@@ -63,6 +61,12 @@ export function memberRequest(flags: MemberFlags, paths: readonly (string | unde
   if (otherTarget !== undefined) {
     throw new ZkopsError('usage', `cannot use both --member and "${otherTarget}": pass one of them`)
   }
-  const live = liveOptions({ ...flags, config: undefined })
+  const live = targets.lazy(liveOptions({ ...flags, config: undefined }))
   return { id: flags.member, live, starts: !flags['no-start'], waitMs: flags.wait, accept: flags.accept ?? [] }
+}
+
+/** Undefined without --member. Throws `usage` if one of the `paths`, which select local files, is passed too. */
+export async function memberRequest(flags: MemberFlags, paths: Paths, targets: Resolver, localFlags?: object) {
+  const request = memberFilesRequest(flags, paths, targets, localFlags)
+  return request && { ...request, live: await request.live.live() }
 }

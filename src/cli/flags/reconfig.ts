@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import type { Progress } from '../../support/progress.ts'
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
+import type { Resolver } from '../../target/resolver.ts'
 import type { FlagValues } from './common.ts'
 import { INSTALL } from './install.ts'
 import { LIVE, liveOptions } from './live.ts'
@@ -50,8 +51,16 @@ export const JOURNAL = Flags.string({
 })
 
 /** Converts the flags to options for reconfig operations. */
-export function reconfigOptions(flags: FlagValues<typeof RECONFIG> & { readonly stop?: boolean }) {
-  return { live: liveOptions(flags), accept: flags.accept ?? [], strict: flags.strict, stop: flags.stop }
+export async function reconfigOptions(
+  flags: FlagValues<typeof RECONFIG> & { readonly stop?: boolean },
+  targets: Resolver,
+) {
+  return {
+    live: await targets.live(liveOptions(flags)),
+    accept: flags.accept ?? [],
+    strict: flags.strict,
+    stop: flags.stop,
+  }
 }
 
 /** An abort changes no member and never prompts. It accepts --execute because scripts pass that to every change. */

@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
+import type { Resolver } from '../../target/resolver.ts'
 import { ACCEPT_LOSS } from './accept-loss.ts'
 import { configFlag, directoryFlag, type FlagValues, juteMaxbuffer, zookeeperRelease } from './common.ts'
 import { MEMBERS, MULTI_DATA_DIR_FLAGS, membersOf } from './input.ts'
@@ -49,7 +50,7 @@ export const RECOVER = {
 }
 
 /** Converts the flags to options for recovery operations. Throws `usage`. */
-export function recoverOptions(flags: FlagValues<typeof RECOVER>) {
+export function recoverOptions(flags: FlagValues<typeof RECOVER>, targets: Resolver) {
   const { config, truth, inventory, ensemble, zookeeper, output, epoch, sessions } = flags
   const isRemote = flags.install || flags.member !== undefined
   if (output === undefined && !flags.install) throw missingFlag('--output')
@@ -61,7 +62,7 @@ export function recoverOptions(flags: FlagValues<typeof RECOVER>) {
     })
   }
   return {
-    members: flags.member === undefined ? undefined : membersOf(flags),
+    members: flags.member === undefined ? undefined : membersOf(flags, targets),
     zookeeperHome: flags['zookeeper-home'],
     config,
     truth,

@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { parseServerId } from '../../support/id64.ts'
+import type { Resolver } from '../../target/resolver.ts'
 import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
@@ -79,15 +80,15 @@ export function acceptedRisks(values: readonly string[] = []): readonly string[]
 type RollFlags = FlagValues<typeof ROLL> & Partial<FlagValues<typeof ROLLBACK>>
 
 /** Converts the flags to options for a rolling restart. Throws `usage` for an invalid server id. */
-export function rollOptions(flags: RollFlags) {
+export async function rollOptions(flags: RollFlags, targets: Resolver) {
   const { member, exec, settle, wait } = flags
   return {
-    live: liveOptions(flags),
     servers: member?.flatMap((ids) => ids.match(/[^,]+/g) ?? []).map(parseServerId),
     exec,
     settleMs: settle,
     waitMs: wait,
     accept: acceptedRisks(flags.accept),
     rollback: flags.rollback,
+    live: await targets.live(liveOptions(flags)),
   }
 }

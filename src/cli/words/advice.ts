@@ -4,6 +4,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { isHostAddress } from '../../support/host-address.ts'
 import { call, quoted } from '../../support/shell-words.ts'
 import type { Advice } from '../../support/words/table.ts'
+import { withTargetVariables } from '../../target/select.ts'
 import { argumentsOf, isConnectFlag, isLoginFlag, isTargetFlag, mayBeAddress, type Token, wordsOf } from './tokens.ts'
 
 export interface AdvisedLine {
@@ -82,8 +83,9 @@ function extractUserName(cause: Token | undefined, args: readonly string[]): str
 
 /** Other tools need a client address. If the line selects its servers in another way, the user must fill that in. */
 function chooseClientAddress(tokens: readonly Token[]): string {
-  const connect = tokens.find(hasConnectAddress)?.value ?? process.env.ZKOPS_CONNECT
+  const typedConnect = tokens.find(hasConnectAddress)?.value
+  if (typedConnect === undefined && tokens.some(selectsTarget)) return 'HOST:2181'
+  const { connect, ensemble } = withTargetVariables({ connect: typedConnect }, process.env)
   if (connect && !isHostAddress(connect)) return connect
-  const hasOtherTarget = Boolean(connect || process.env.ZKOPS_ENSEMBLE) || tokens.some(selectsTarget)
-  return hasOtherTarget ? 'HOST:2181' : 'localhost:2181'
+  return connect || ensemble ? 'HOST:2181' : 'localhost:2181'
 }

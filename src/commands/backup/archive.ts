@@ -4,7 +4,6 @@ import { repositoryOptions } from '../../cli/flags/backup.ts'
 import { REPOSITORY, WRITE_FLAGS } from '../../cli/flags/backup-commands.ts'
 import { interval, textOrJsonl } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { archive } from '../../operations/backup/archive.ts'
 import type { ArchiveEvent } from '../../operations/backup/archiver.ts'
 import { createdText, eventText } from '../../render/backup/backup.ts'
@@ -51,7 +50,7 @@ export default class BackupArchive extends StreamCommand {
 
   async run(): Promise<void> {
     const { args, flags: typedFlags } = await this.parse(BackupArchive)
-    const flags = await withDefaultInput(typedFlags, [args.directory], 'files')
+    const flags = await this.withDefaultInput(typedFlags, [args.directory], { inPlace: true, members: 'none' })
     if ('member' in flags) {
       throw new ZkopsError('usage', 'backup archive follows the files of this host, as this user', {
         hint: 'Run it on the member, with its data directory. From elsewhere, schedule "zkops backup create".',
@@ -62,7 +61,7 @@ export default class BackupArchive extends StreamCommand {
       directory: args.directory,
       config: flags.config,
       logDir: flags['log-dir'],
-      repository: repositoryOptions(flags),
+      repository: await repositoryOptions(flags, this.targets),
       timeline: flags.timeline,
       noCreate: flags['no-create'] ?? false,
       onCreated: (repository) => this.note(createdText(repository)),

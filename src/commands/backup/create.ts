@@ -1,14 +1,18 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
+import { defaultSource } from '../../cli/default-input.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { repositoryOptions } from '../../cli/flags/backup.ts'
 import { REPOSITORY, WRITE_FLAGS } from '../../cli/flags/backup-commands.ts'
 import { duration } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
 import { LIVE, liveContext, liveOptions } from '../../cli/flags/live.ts'
+import type { LiveOptions } from '../../config/inventory/target.ts'
 import { type CreateResult, createBackup } from '../../operations/backup/create.ts'
+import { adminAddress } from '../../operations/backup/source/admin.ts'
 import { createdText, createText } from '../../render/backup/backup.ts'
 import { hasError } from '../../support/finding.ts'
+import { requireLocalPaths } from '../../support/host-address.ts'
 
 const { connect: _connect, config: _config, ...CONNECTION } = LIVE
 
@@ -49,6 +53,7 @@ export default class BackupCreate extends ZkopsCommand {
 
   async run(): Promise<CreateResult> {
     const { args, flags } = await this.parse(BackupCreate)
+    requireLocalPaths(flags, [args.directory, flags.config, flags['log-dir'], flags.admin])
     const result = await createBackup({
       directory: args.directory,
       config: flags.config,
@@ -58,8 +63,9 @@ export default class BackupCreate extends ZkopsCommand {
       timeline: flags.timeline,
       noCreate: flags['no-create'] ?? false,
       onCreated: (repository) => this.note(createdText(repository)),
-      live: liveOptions({ ...flags, config: undefined }),
-      repository: repositoryOptions(flags),
+      target: this.targets.lazy(sourceEnsemble(liveOptions({ ...flags, config: undefined }), flags.admin)),
+      fallback: defaultSource(flags, this.targets),
+      repository: await repositoryOptions(flags, this.targets),
       ...liveContext(this.signal),
       progress: this.progress,
     })
@@ -74,4 +80,10 @@ export default class BackupCreate extends ZkopsCommand {
     if (hasError(findings)) process.exitCode = ExitCode.Findings
     return result
   }
+}
+
+/** Unless a flag names the ensemble whose credentials it takes, an AdminServer is its own target. */
+function sourceEnsemble(options: LiveOptions, admin: string | undefined): LiveOptions {
+  const isNamed = options.ensemble !== undefined || options.inventory !== undefined
+  return admin === undefined || isNamed ? options : { ...options, connect: adminAddress(admin) }
 }

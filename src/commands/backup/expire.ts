@@ -36,7 +36,7 @@ export default class BackupExpire extends ChangeCommand {
   async run(): Promise<PlanResult | ChangeResult> {
     const { flags } = await this.parse(BackupExpire)
     const options = {
-      repository: repositoryOptions(flags),
+      repository: await repositoryOptions(flags, this.targets),
       keepForMs: flags['keep-for'],
       retireTimeline: flags['retire-timeline'],
       ...this.context,

@@ -20,7 +20,7 @@ export default class BackupLs extends ZkopsCommand {
 
   async run(): Promise<BackupList> {
     const { flags } = await this.parse(BackupLs)
-    const result = await listBackups(repositoryOptions(flags), this.signal)
+    const result = await listBackups(await repositoryOptions(flags, this.targets), this.signal)
     if (result.findings.some(({ code }) => code === 'backup.damaged-object')) process.exitCode = ExitCode.Findings
     return this.present(result, listText)
   }

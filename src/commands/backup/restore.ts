@@ -73,7 +73,7 @@ export default class BackupRestore extends ChangeCommand {
     const { flags } = await this.parse(BackupRestore)
     const { timeline, output, sessions, epoch, zookeeper, from } = flags
     const options = {
-      repository: repositoryOptions(flags),
+      repository: await repositoryOptions(flags, this.targets),
       at: flags.at ?? {},
       timeline,
       zookeeperHome: flags['zookeeper-home'],
@@ -89,7 +89,7 @@ export default class BackupRestore extends ChangeCommand {
       ...this.context,
     }
 
-    const install = installOptions(flags, this.context)
+    const install = await installOptions(flags, this.targets, this.context)
     if (install !== undefined) {
       const { withInstalledRestore } = await import('../../operations/backup/restore-install.ts')
       const { changeOnPods } = await import('../../operations/member/on-pods.ts')

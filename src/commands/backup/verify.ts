@@ -41,7 +41,7 @@ export default class BackupVerify extends ZkopsCommand {
     const { flags } = await this.parse(BackupVerify)
     const { at, timeline, zookeeper, 'zookeeper-home': zookeeperHome } = flags
     const result = await verifyBackups({
-      repository: repositoryOptions(flags),
+      repository: await repositoryOptions(flags, this.targets),
       drill: flags.drill ? { at, timeline, zookeeper, zookeeperHome } : undefined,
       ...this.context,
     })

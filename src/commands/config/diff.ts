@@ -62,7 +62,11 @@ export default class ConfigDiff extends ZkopsCommand {
       )
     }
     if (member === undefined) return diffConfigs({ a, b: b!, zookeeper })
-    return diffRunning({ a, member, zookeeper, options: runningOptions(flags), timeoutMs }, this.signal)
+    // An address replaces the selected ensemble, but keeps the other options, such as the credentials.
+    const selected = runningOptions(flags)
+    const atAddress = { ...selected, ensemble: undefined, inventory: undefined, connect: member, timeoutMs }
+    const options = /^\d+$/.test(member) ? selected : atAddress
+    return diffRunning({ a, member, zookeeper, target: options && this.targets.lazy(options), timeoutMs }, this.signal)
   }
 }
 

@@ -6,7 +6,6 @@ import { type FlagValues, zookeeperRelease } from '../../cli/flags/common.ts'
 import { LOAD, MACHINE, MEMBER_DIRECTORIES, MEMBERS, OUTPUT, RECONFIG } from '../../cli/flags/generate.ts'
 import { INSTALL, installOptions } from '../../cli/flags/install.ts'
 import { askSecret } from '../../cli/terminal/ask-secret.ts'
-import { findServers } from '../../ensemble/inventory/target.ts'
 import {
   EXTRAS,
   type ExplainedResult,
@@ -57,7 +56,7 @@ export default class ConfigGenerate extends ChangeCommand {
 
   async run(): Promise<ExplainedResult> {
     const { flags, metadata } = await this.parse(ConfigGenerate)
-    const { install, inventory, ensemble, 'jute-maxbuffer': limit } = flags
+    const { install, 'jute-maxbuffer': limit } = flags
     if (flags.output === undefined && flags.with !== undefined) {
       throw new ZkopsError('usage', '--with requires --output')
     }
@@ -65,6 +64,7 @@ export default class ConfigGenerate extends ChangeCommand {
       throw new ZkopsError('usage', '--install needs the exec of an inventory: pass --inventory in place of --server')
     }
 
+    const { inventory, ensemble, found } = await this.memberSource(flags)
     const login = { reconfig: flags.reconfig, user: flags['auth-user'], file: flags['password-file'] }
     const superuser = await readSuperuser(login, (question) => askSecret(question, this.signal))
     const limitSetting = metadata.flags['jute-maxbuffer']?.setFromDefault ? [] : [`jute.maxbuffer=${limit}`]
@@ -75,7 +75,7 @@ export default class ConfigGenerate extends ChangeCommand {
       output: flags.output,
       inventory,
       ensemble,
-      found: flags.connect === undefined ? undefined : await findServers({ connect: flags.connect, sudo: flags.sudo }),
+      found,
       name: flags.name,
       extras: flags.with ?? [],
       dataDir: flags['data-dir'],
@@ -99,7 +99,10 @@ export default class ConfigGenerate extends ChangeCommand {
     }
     const planInstalled = async (resolvedOptions: GenerateOptions) => {
       const installer = await import('../../operations/install/generate.ts')
-      return installer.planInstalled(resolvedOptions, installOptions(flags, this.context)!)
+      return installer.planInstalled(
+        resolvedOptions,
+        (await installOptions({ ...flags, inventory, ensemble }, this.targets, this.context))!,
+      )
     }
     const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(
       options,
@@ -114,6 +117,20 @@ export default class ConfigGenerate extends ChangeCommand {
     const result = await this.change({ ...change, plan }, flags)
     this.print(nextStepsText(next, isUpdate))
     return flags.explain ? { ...result, next, members, evidence } : { ...result, next }
+  }
+
+  /** Without --server, the members are those of the target. An installation gets the same ensemble by its name. */
+  private async memberSource(
+    flags: FlagValues<typeof ConfigGenerate.flags>,
+  ): Promise<Pick<GenerateOptions, 'inventory' | 'ensemble' | 'found'>> {
+    const { server, inventory, ensemble, connect, sudo, install } = flags
+    if (server !== undefined || (inventory !== undefined && connect === undefined && !install))
+      return { inventory, ensemble }
+    const selector = { inventory, ensemble, connect, sudo }
+    const target = connect === undefined ? await this.targets.listed(selector) : await this.targets.base(selector)
+    if (target?.source.kind === 'host') return { found: target }
+    if (target?.source.kind === 'inventory') return { inventory: target.source.file, ensemble: target.ensemble! }
+    throw new ZkopsError('usage', 'missing one of --connect or --inventory or --server', { missing: 'argument' })
   }
 }
 

@@ -1,11 +1,10 @@
+import { basename } from 'node:path'
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { configFlag, directoryFlag, type FlagValues, zookeeperRelease } from '../../cli/flags/common.ts'
-import { liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
-import { findInventory } from '../../ensemble/inventory/find.ts'
-import { searchContext } from '../../ensemble/inventory/search-context.ts'
-import { findServers, isNoTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
+import { configFlag, directoryFlag, zookeeperRelease } from '../../cli/flags/common.ts'
+import { type LiveFlags, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
+import { type FoundTarget, hasTargetFlag } from '../../config/inventory/target.ts'
 import { planJoiner } from '../../operations/config/joiner/joiner.ts'
 import { fmtText } from '../../render/config/fmt.ts'
 import { stepsText } from '../../render/config/steps.ts'
@@ -82,7 +81,7 @@ export default class ConfigJoiner extends ChangeCommand {
         adminPort: flags['admin-port'],
         zookeeperHome: flags['zookeeper-home'],
         keepInventory: flags['keep-inventory'],
-        live: flags.from === undefined ? await defaultTarget(flags) : runningOptions(flags),
+        live: await this.runningEnsemble(flags),
       },
       this.signal,
     )
@@ -92,17 +91,22 @@ export default class ConfigJoiner extends ChangeCommand {
     this.print(stepsText('Next steps', next))
     return { ...result, next }
   }
-}
 
-/** The printed commands name an inventory that was found, because they may be run in another directory. */
-async function defaultTarget(flags: FlagValues<typeof RUNNING>): Promise<LiveOptions> {
-  const live = liveOptions(flags)
-  if ([flags.ensemble, flags.connect, flags.inventory].some((target) => target !== undefined)) return live
-  const { source } = await findServers(live).catch((error) => {
-    if (!isNoTarget(error)) throw error
-    throw new ZkopsError('usage', 'no zkops.yaml was found, and no existing member was given', {
-      hint: "Pass --from with a member's zoo.cfg, or --connect, --ensemble or --inventory.",
-    })
-  })
-  return source.kind === 'inventory' ? { ...live, inventory: findInventory(searchContext()) } : live
+  /** Undefined if --from is the only source. Throws `usage`. */
+  private async runningEnsemble(
+    flags: LiveFlags & { readonly from: string | undefined },
+  ): Promise<FoundTarget | undefined> {
+    if (flags.from !== undefined) return runningOptions(flags) && this.target(flags)
+    const target = await this.targets.hostsIfAny(liveOptions(flags))
+    if (target === undefined) {
+      throw new ZkopsError('usage', 'no zkops.yaml was found, and no existing member was given', {
+        hint: "Pass --from with a member's zoo.cfg, or --connect, --ensemble or --inventory.",
+      })
+    }
+    // The printed commands name an inventory that was found, because they may be run in another directory.
+    const { source } = target
+    const isFoundInventory =
+      source.kind === 'inventory' && !hasTargetFlag(flags) && basename(source.file) === 'zkops.yaml'
+    return this.target(isFoundInventory ? { ...flags, inventory: source.file } : flags)
+  }
 }

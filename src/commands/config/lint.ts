@@ -6,7 +6,6 @@ import { MEMBERS } from '../../cli/flags/input.ts'
 import { LINT_CHECKS, LINT_POLICY, lintedMembers, reachesLevel } from '../../cli/flags/lint.ts'
 import { RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { hasAbandonedLookups } from '../../config/files/names.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { type LintResult, lintConfigs } from '../../operations/config/lint.ts'
 import { listExplanations } from '../../operations/meta/explain.ts'
 import { lintText } from '../../render/config/lint.ts'
@@ -52,9 +51,11 @@ export default class ConfigLint extends ZkopsCommand {
     const inputFlags = { ...typedFlags, config: undefined }
     // Like --ensemble, the address of another host selects all members, so that their differences are found.
     const namesOtherHost = isHostAddress(typedFlags.connect) && parseHostAddress(typedFlags.connect!).scheme !== 'local'
-    const flags = namesOtherHost ? inputFlags : await withDefaultInput(inputFlags, argv as string[], 'files')
+    const flags = namesOtherHost
+      ? inputFlags
+      : await this.withDefaultInput(inputFlags, argv as string[], { inPlace: true, members: 'all' })
     const paths = flags.config === undefined ? (argv as string[]) : [flags.config]
-    const members = lintedMembers(paths, flags)
+    const members = lintedMembers(paths, flags, this.targets)
 
     // Members whose files are linted are also queried, but they have to respond only with --live.
     const memberTarget = members === undefined ? undefined : { sudo: flags.sudo, timeoutMs: flags.timeout }
@@ -69,7 +70,9 @@ export default class ConfigLint extends ZkopsCommand {
       user: flags.user,
       resolve: flags.resolve,
       detect: flags.detect,
-      live: isLive ? { options: liveTarget, timeoutMs: flags.timeout, isOptional } : undefined,
+      live: isLive
+        ? { target: liveTarget && this.targets.lazy(liveTarget), timeoutMs: flags.timeout, isOptional }
+        : undefined,
       ignore: flags.ignore,
       signal: this.signal,
     })
@@ -80,6 +83,7 @@ export default class ConfigLint extends ZkopsCommand {
     } else {
       this.print(lintText(result, this.stdoutTerminal.style, (finding) => reachesLevel([finding], flags['fail-on'])))
     }
+    this.noteOtherHosts()
     process.exitCode = reachesLevel(result.findings, flags['fail-on']) ? ExitCode.Findings : ExitCode.Ok
     // An abandoned DNS lookup would keep the process alive. The output is complete before the callback runs.
     if (hasAbandonedLookups()) setImmediate(() => process.exit())

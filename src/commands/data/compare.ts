@@ -4,7 +4,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { html, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
-import { addressOf } from '../../input/default.ts'
+import type { MemberSelection } from '../../input/open.ts'
 import { type CompareDataResult, compareData } from '../../operations/data/compare.ts'
 import { membersAgree } from '../../operations/data/snapshot-sync.ts'
 import { dataCompareText } from '../../render/data/compare.ts'
@@ -32,10 +32,10 @@ export default class DataCompare extends ZkopsCommand {
 
   async run(): Promise<CompareDataResult> {
     const { argv, flags } = await this.parse(DataCompare)
-    const usesEnvironment = flags.connect === undefined && argv.length === 0 && Boolean(process.env.ZKOPS_CONNECT)
-    const connect = usesEnvironment ? addressOf(flags) : flags.connect
+    const input = multiInputOf(argv, flags, this.targets)
     const result = await compareData({
-      ...multiInputOf(argv, { ...flags, connect }),
+      ...input,
+      members: input.members ?? (argv.length === 0 ? await this.allMembers(flags) : undefined),
       trees: flags.trees,
       ...this.context,
     })
@@ -46,5 +46,11 @@ export default class DataCompare extends ZkopsCommand {
     })
     process.exitCode = membersAgree(result) ? ExitCode.Ok : ExitCode.Findings
     return result
+  }
+
+  /** Undefined if the command has no target that lists its members. */
+  private async allMembers({ sudo }: { readonly sudo?: boolean }): Promise<MemberSelection | undefined> {
+    const target = await this.targets.hostsIfAny({ sudo })
+    return target?.servers.length ? { target: this.targets.lazy({ sudo }), ids: undefined } : undefined
   }
 }

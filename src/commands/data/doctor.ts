@@ -3,7 +3,6 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags, swallowedPath } from '../../cli/flags/doctor.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { type DoctorResult, diagnose, isHealthyResult } from '../../operations/data/doctor/doctor.ts'
 import { memberToExamine } from '../../operations/data/doctor/member.ts'
 import { doctorText } from '../../render/data/doctor.ts'
@@ -38,7 +37,10 @@ export default class DataDoctor extends ZkopsCommand {
 
   async run(): Promise<DoctorResult> {
     const { args, flags: typedFlags } = await this.parse(DataDoctor, expandJvmFlags(this.argv))
-    const flags = await withDefaultInput(typedFlags, [args.directory, swallowedPath(typedFlags)], 'files')
+    const flags = await this.withDefaultInput(typedFlags, [args.directory, swallowedPath(typedFlags)], {
+      inPlace: true,
+      members: 'first',
+    })
     if (flags.member === undefined) requireLocalPaths(flags, [args.directory, flags.config])
     const member = await memberToExamine(this.input(flags), args.directory)
     const result = await diagnose({

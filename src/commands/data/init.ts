@@ -4,7 +4,6 @@ import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { planInit } from '../../operations/data/init.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -36,13 +35,13 @@ export default class DataInit extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags: typedFlags } = await this.parse(DataInit)
-    const flags = await withDefaultInput(typedFlags, [args.target], 'member')
+    const flags = await this.withDefaultInput(typedFlags, [args.target], { inPlace: false, members: 'only' })
     const { config, myid = flags.member, role } = flags
     if (myid === undefined) {
       throw new ZkopsError('usage', 'missing required flag --myid, or --member', { missing: 'argument' })
     }
     const conflictingMyid = myid === flags.member ? undefined : `--myid ${myid}`
-    const member = memberRequest(flags, [args.target, config, flags['log-dir'], conflictingMyid])
+    const member = await memberRequest(flags, [args.target, config, flags['log-dir'], conflictingMyid], this.targets)
     if (member !== undefined) {
       const { changeOnPods, planOnMember, initJob } = await import('../../operations/member/jobs.ts')
       const job = initJob(role)

@@ -26,7 +26,8 @@ export default class DataLs extends ZkopsCommand {
   }
 
   async run(): Promise<DataLsResult> {
-    const { args, flags } = await this.parse(DataLs)
+    const { args, flags: typedFlags } = await this.parse(DataLs)
+    const flags = await this.withDefaultInput(typedFlags, [args.directory], { inPlace: true, members: 'first' })
     let freeSpace: FreeSpace = {}
     const result = await listData({
       directory: args.directory,
@@ -37,6 +38,8 @@ export default class DataLs extends ZkopsCommand {
       },
     })
     process.exitCode = exitCodeOfFindings(result.findings)
-    return this.present(result, (listing, style) => dataLsText(listing, style, freeSpace))
+    this.print(dataLsText(result, this.stdoutTerminal.style, freeSpace))
+    await this.noteOtherMembers(typedFlags, flags)
+    return result
   }
 }

@@ -6,10 +6,10 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { HOLD } from '../../cli/flags/hold.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
-import { MEMBER_TARGET, memberRequest } from '../../cli/flags/member-change.ts'
-import { withDefaultInput } from '../../input/default.ts'
+import { MEMBER_TARGET, memberFilesRequest } from '../../cli/flags/member-change.ts'
 import { type PurgeChange, planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
+import { nullOnFailure } from '../../support/errors.ts'
 
 export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
@@ -27,7 +27,7 @@ export default class DataPurge extends ChangeCommand {
   static override flags = {
     ...DATA_DIR_FLAGS,
     keep: Flags.integer({
-      summary: 'Number of valid snapshots to keep (default without a path or --member: autopurge.snapRetainCount).',
+      summary: 'Number of valid snapshots to keep (default without a path: autopurge.snapRetainCount).',
       min: 1,
       exclusive: ['keep-for'],
     }),
@@ -39,10 +39,8 @@ export default class DataPurge extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags: typedFlags } = await this.parse(DataPurge)
-    const flags = await withDefaultInput(typedFlags, [args.directory], 'files')
-    const hasDefaultRetention = [args.directory, typedFlags.config, typedFlags.member].every(
-      (target) => target === undefined,
-    )
+    const flags = await this.withDefaultInput(typedFlags, [args.directory], { inPlace: true, members: 'only' })
+    const hasDefaultRetention = args.directory === undefined && typedFlags.config === undefined
     const options = {
       directory: args.directory,
       keep: flags.keep,
@@ -51,7 +49,7 @@ export default class DataPurge extends ChangeCommand {
       ...this.input(flags),
     }
 
-    const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']])
+    const member = memberFilesRequest(flags, [args.directory, flags.config, flags['log-dir']], this.targets)
     const setExitCodeIfBlocked = (change: PurgeChange): PurgeChange => {
       if (change.blocked) process.exitCode = ExitCode.Findings
       return change
@@ -64,9 +62,13 @@ export default class DataPurge extends ChangeCommand {
     const { planMemberPurge } = await import('../../operations/member/purge.ts')
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
     const request = { ...member, ...this.context, hold: flags.hold === true }
+    // Only a hold needs a client port.
+    const live = request.hold ? await member.live.live() : await member.live.live().catch(nullOnFailure)
     const dialog = this.podDialog(flags)
-    return changeOnPods('data purge', request, dialog, (use) =>
+    const result = await changeOnPods('data purge', { ...request, live: live ?? undefined }, dialog, (use) =>
       planMemberPurge(request, options).then(setExitCodeIfBlocked).then(use),
     )
+    await this.noteOtherMembers(typedFlags, flags)
+    return result
   }
 }

@@ -7,7 +7,8 @@ import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags, swallowedPath 
 import { HOLD } from '../../cli/flags/hold.ts'
 import { LOGIN, liveContext, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
-import { withDefaultInput } from '../../input/default.ts'
+import { hasTargetFlag, type LiveOptions } from '../../config/inventory/target.ts'
+import { localServerOf } from '../../datadir/local-server.ts'
 import { chooseRepair, type RepairRequest } from '../../operations/member/choose-repair.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
@@ -39,20 +40,27 @@ export default class DataRepair extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags: typedFlags } = await this.parse(DataRepair, expandJvmFlags(this.argv))
-    const flags = await withDefaultInput(typedFlags, [args.directory, swallowedPath(typedFlags)], 'member')
+    const savesTree = typedFlags.remedy === 'data.save-tree'
+    const flags = await this.withDefaultInput(typedFlags, [args.directory, swallowedPath(typedFlags)], {
+      inPlace: false,
+      members: savesTree ? 'none' : 'only',
+    })
     const context = { ...liveContext(this.signal), ...this.context }
     const hold = flags.hold === true
 
     // This is deferred, because the remedy data.save-tree selects its target through `save` instead.
-    const subject: RepairRequest['subject'] = () => {
-      const member = memberRequest(flags, [args.directory, flags.config, flags['log-dir']], { ...RUNNING, ...LOGIN })
+    const subject: RepairRequest['subject'] = async () => {
+      const member = await memberRequest(flags, [args.directory, flags.config, flags['log-dir']], this.targets, {
+        ...RUNNING,
+        ...LOGIN,
+      })
       // A member's directory is found on its host later, so none is required here.
       const directory = member === undefined ? args.directory : ''
       const options = { ...doctorOptions(directory, flags), ...this.context }
       if (member !== undefined) {
         return { member: { ...member, ...this.context, hold }, input: this.input(flags), options }
       }
-      const live = runningOptions(flags) === undefined ? undefined : { ...liveOptions(flags), config: undefined }
+      const live = runningOptions(flags) === undefined ? undefined : await this.target({ ...flags, config: undefined })
       return { path: flags.config ?? args.directory, live, options }
     }
     const request: RepairRequest = {
@@ -60,14 +68,14 @@ export default class DataRepair extends ChangeCommand {
       save: () => ({
         path: args.directory ?? flags.config,
         member: flags.member,
-        live: liveOptions(flags),
+        live: this.targets.lazy(savedEnsemble(liveOptions(flags), args.directory ?? flags.config)),
         ...context,
       }),
       subject,
       prompt: context.prompt,
     }
 
-    const repairSubject = flags.remedy === 'data.save-tree' ? undefined : subject()
+    const repairSubject = savesTree ? undefined : await subject()
     if (repairSubject === undefined || !('member' in repairSubject)) {
       return this.changeFiles(await chooseRepair(request), flags)
     }
@@ -76,4 +84,12 @@ export default class DataRepair extends ChangeCommand {
     const dialog = this.podDialog(flags)
     return changeOnPods('data repair', repairSubject.member, dialog, (use) => chooseRepair(request).then(use))
   }
+}
+
+/** Unless a flag names the ensemble, the zoo.cfg of the local server at `path` lists the members whose trees are saved. */
+function savedEnsemble(options: LiveOptions, path: string | undefined): LiveOptions {
+  const selection = { ...options, config: undefined }
+  return path === undefined || hasTargetFlag(selection)
+    ? selection
+    : { ...options, config: localServerOf(path)?.config }
 }

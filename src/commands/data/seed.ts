@@ -5,7 +5,6 @@ import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer, zookeeperRelease } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { openInput } from '../../input/open.ts'
 import { planSeed } from '../../operations/data/repair/seed.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -30,9 +29,9 @@ export default class DataSeed extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags: typedFlags } = await this.parse(DataSeed)
-    const flags = await withDefaultInput(typedFlags, [args.directory], 'member')
+    const flags = await this.withDefaultInput(typedFlags, [args.directory], { inPlace: false, members: 'only' })
     const { config, zookeeper, 'accept-loss': acceptLoss } = flags
-    const member = memberRequest(flags, [args.directory, config, flags['log-dir']])
+    const member = await memberRequest(flags, [args.directory, config, flags['log-dir']], this.targets)
     if (member !== undefined) {
       const { changeOnPods, planOnMember, seedJob } = await import('../../operations/member/jobs.ts')
       const job = seedJob({ server: zookeeper, juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss })

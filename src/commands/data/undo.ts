@@ -7,9 +7,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { HOLD } from '../../cli/flags/hold.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/input.ts'
-import { liveOptions } from '../../cli/flags/live.ts'
-import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
-import { withDefaultInput } from '../../input/default.ts'
+import { MEMBER_CHANGE, memberFilesRequest } from '../../cli/flags/member-change.ts'
 import { listUndo, planUndo, type UndoListing } from '../../operations/data/repair/undo.ts'
 import { undoScope } from '../../operations/data/repair/undo-scope.ts'
 import { undoListText } from '../../render/data/undo.ts'
@@ -38,7 +36,8 @@ export default class DataUndo extends ChangeCommand {
   async run(): Promise<PlanResult | ChangeResult | UndoListing> {
     const { argv, flags: typedFlags } = await this.parse(DataUndo)
     const scope = undoScope(argv as string[], typedFlags)
-    const flags = scope === 'server' ? await withDefaultInput(typedFlags, [], 'member') : typedFlags
+    const flags =
+      scope === 'server' ? await this.withDefaultInput(typedFlags, [], { inPlace: false, members: 'only' }) : typedFlags
     const undoInput = { args: argv as string[], config: flags.config }
     const context = { ...this.context, hold: flags.hold === true }
     const dialog = this.podDialog(flags)
@@ -49,11 +48,11 @@ export default class DataUndo extends ChangeCommand {
       }
       const { planEnsembleUndo } = await import('../../operations/install/undo.ts')
       const { changeOnPods } = await import('../../operations/member/on-pods.ts')
-      const request = { live: liveOptions(flags), waitMs: flags.wait, ...context }
+      const request = { live: await this.target(flags), waitMs: flags.wait, ...context }
       return changeOnPods('data undo', request, dialog, (use) => planEnsembleUndo(undoInput.args, request).then(use))
     }
 
-    const member = memberRequest(flags, [flags.config], { wait: MEMBER_CHANGE.wait })
+    const member = memberFilesRequest(flags, [flags.config], this.targets, { wait: MEMBER_CHANGE.wait })
     if (member === undefined) {
       if (flags.list) return this.showListing(await listUndo(undoInput))
       const change = await guardLocalChange(await planUndo(undoInput), flags.config)
@@ -61,8 +60,8 @@ export default class DataUndo extends ChangeCommand {
     }
 
     const { changeOnPods, listMemberUndo, planOnMember, undoJob } = await import('../../operations/member/jobs.ts')
-    const request = { ...member, ...context }
-    if (flags.list) return this.showListing(await listMemberUndo(request))
+    if (flags.list) return this.showListing(await listMemberUndo({ ...member, ...context }))
+    const request = { ...member, live: await member.live.live(), ...context }
     const job = undoJob(undoInput.args)
     return changeOnPods('data undo', request, dialog, (use) => planOnMember(job, request).then(use))
   }

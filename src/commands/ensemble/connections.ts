@@ -1,6 +1,6 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
-import { CLIENTS, liveOptions } from '../../cli/flags/live.ts'
+import { CLIENTS } from '../../cli/flags/live.ts'
 import { type EnsembleConnections, ensembleConnections } from '../../operations/ensemble/clients/connections.ts'
 import { connectionsText } from '../../render/ensemble/clients.ts'
 
@@ -17,7 +17,7 @@ export default class EnsembleConnectionsCommand extends ZkopsCommand {
 
   async run(): Promise<EnsembleConnections> {
     const { flags } = await this.parse(EnsembleConnectionsCommand)
-    const result = await ensembleConnections({ ...liveOptions(flags), top: flags.top }, this.signal)
+    const result = await ensembleConnections({ live: await this.target(flags), top: flags.top }, this.signal)
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return this.present(result, connectionsText)

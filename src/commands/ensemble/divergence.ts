@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { LIVE, liveContext, liveOptions, RATE } from '../../cli/flags/live.ts'
+import { LIVE, liveContext, RATE } from '../../cli/flags/live.ts'
 import { parseWritablePath } from '../../cli/flags/znode-change.ts'
 import { type Divergence, findDivergence } from '../../operations/ensemble/divergence.ts'
 import { divergenceText } from '../../render/ensemble/divergence.ts'
@@ -41,7 +41,7 @@ export default class EnsembleDivergence extends ZkopsCommand {
     const trees = wantsTrees
       ? { path, rate, progress: this.progress, prompt: liveContext(this.signal).prompt }
       : undefined
-    const result = await findDivergence(liveOptions(flags), this.signal, trees)
+    const result = await findDivergence(await this.target(flags), this.signal, trees)
     this.print(divergenceText(result, this.stdoutTerminal))
     process.exitCode = EXIT_CODES[result.verdict]
     if (result.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
+import { LIVE, liveOptions, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
 import { TIME_ZONE, time } from '../../cli/flags/time.ts'
 import { type Level, parseLevel } from '../../operations/diagnose/logs/lines.ts'
 import { streamLogs } from '../../operations/diagnose/logs/logs.ts'
@@ -59,14 +59,8 @@ export default class EnsembleLogs extends StreamCommand {
     const render = flags.format === 'jsonl' ? serverLineJson : serverLineText
     const defaultLines = since === undefined ? DEFAULT_LINES : undefined
     await streamLogs({
-      live: {
-        ensemble: flags.ensemble,
-        connect: flags.connect,
-        sudo: flags.sudo,
-        inventory: flags.inventory,
-        timeoutMs: flags.timeout,
-      },
       ids: [...(argv as string[]).map(parseServerId), ...member],
+      target: await this.targets.hosts(liveOptions(flags)),
       sinceMs: since?.timeMs,
       lines: flags.lines ?? defaultLines,
       level,

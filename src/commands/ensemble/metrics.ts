@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
-import { LIVE, liveOptions, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
+import { LIVE, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
 import { type EnsembleMetrics, ensembleMetrics, READING_COMMANDS } from '../../operations/ensemble/metrics.ts'
 import { metricsText, responsesText } from '../../render/ensemble/metrics.ts'
 
@@ -35,7 +35,7 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
     const { argv, flags } = await this.parse(EnsembleMetricsCommand)
     const { command, member: ids } = flags
     const result = await ensembleMetrics(
-      { ...liveOptions(flags), patterns: argv as string[], command, ids },
+      { live: await this.target(flags), patterns: argv as string[], command, ids },
       this.signal,
     )
     process.exitCode = exitCodeOfMembers(result)

@@ -1,7 +1,7 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { defaultDuration, duration } from '../../cli/flags/common.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { measurePipeline, type Pipeline } from '../../operations/ensemble/pipeline.ts'
 import { pipelineText } from '../../render/ensemble/pipeline.ts'
 
@@ -21,7 +21,7 @@ export default class EnsemblePipeline extends ZkopsCommand {
 
   async run(): Promise<Pipeline> {
     const { flags } = await this.parse(EnsemblePipeline)
-    const result = await measurePipeline({ ...liveOptions(flags), intervalMs: flags.interval }, this.signal)
+    const result = await measurePipeline(await this.target(flags), flags.interval, this.signal)
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return this.present(result, pipelineText)

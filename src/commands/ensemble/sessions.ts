@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { sessionId, znodePath } from '../../cli/flags/common.ts'
-import { CLIENTS, heavyFlag, liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { CLIENTS, heavyFlag, liveContext } from '../../cli/flags/live.ts'
 import { type EnsembleSessions, ensembleSessions } from '../../operations/ensemble/clients/sessions.ts'
 import { sessionsText } from '../../render/ensemble/clients.ts'
 
@@ -30,7 +30,7 @@ export default class EnsembleSessionsCommand extends ZkopsCommand {
     const { flags } = await this.parse(EnsembleSessionsCommand)
     const { heavy = false, path, session, client, top } = flags
     const sessionFilter = { session: session?.value, sessionHexReading: session?.hexReading }
-    const options = { ...liveOptions(flags), heavy, path, ...sessionFilter, client, top }
+    const options = { live: await this.target(flags), heavy, path, ...sessionFilter, client, top }
     const result = await ensembleSessions(options, liveContext(this.signal))
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()

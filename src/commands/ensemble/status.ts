@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { hasScreen } from '../../cli/terminal/screen.ts'
 import { type EnsembleStatus, ensembleStatus, watchStatus } from '../../operations/ensemble/status.ts'
 import { jsonLine } from '../../render/common/json.ts'
@@ -33,9 +33,9 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
 
   async run(): Promise<EnsembleStatus | undefined> {
     const { flags } = await this.parse(EnsembleStatusCommand)
-    const options = liveOptions(flags)
+    const live = await this.target(flags)
     if (!flags.watch) {
-      const status = await ensembleStatus(options, this.signal)
+      const status = await ensembleStatus(live, this.signal)
       this.show(status, flags.format)
       process.exitCode = exitCodeOfMembers(status)
       if (status.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()
@@ -46,7 +46,7 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
       throw new ZkopsError('usage.stream', '--watch writes a stream, so it takes no --json: use --format jsonl')
     }
     this.exitsOnClosedPipe = true
-    for await (const status of watchStatus({ ...options, everyMs: flags.interval }, this.signal)) {
+    for await (const status of watchStatus({ live, everyMs: flags.interval }, this.signal)) {
       if (flags.format === 'text' && hasScreen(process.stdout)) this.output.write(CLEAR_SCREEN)
       this.show(status, flags.format)
       this.output.flush()

@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode, noMemberResponds } from '../../cli/exit-codes.ts'
 import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { type ScrollExtent, showLive } from '../../cli/terminal/live-screen.ts'
 import { hasScreen } from '../../cli/terminal/screen.ts'
 import { MAX_LISTED } from '../../ensemble/clients/clients.ts'
@@ -55,7 +55,7 @@ export default class EnsembleTop extends StreamCommand {
     const { sort, filter, clients, count, interval: everyMs } = flags
     let view = initialView({ sort, filter, clients })
     const quitController = new AbortController()
-    const options = { ...liveOptions(flags), everyMs, maxConnections: flags['most-connections'], count }
+    const options = { live: await this.target(flags), everyMs, maxConnections: flags['most-connections'], count }
     const signal = AbortSignal.any([this.signal, quitController.signal])
     const updates = watchTop({ ...options, wantsClients: () => view.clients }, signal)
     const { style, width = DEFAULT_WIDTH } = this.stdoutTerminal

@@ -1,7 +1,7 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { znodePath } from '../../cli/flags/common.ts'
-import { CLIENTS, heavyFlag, liveOptions } from '../../cli/flags/live.ts'
+import { CLIENTS, heavyFlag } from '../../cli/flags/live.ts'
 import { type EnsembleWatches, ensembleWatches } from '../../operations/ensemble/clients/watches.ts'
 import { watchesText } from '../../render/ensemble/watches.ts'
 
@@ -27,7 +27,7 @@ export default class EnsembleWatchesCommand extends ZkopsCommand {
   async run(): Promise<EnsembleWatches> {
     const { flags } = await this.parse(EnsembleWatchesCommand)
     const { heavy = false, path, top } = flags
-    const result = await ensembleWatches({ ...liveOptions(flags), heavy, path, top }, this.signal)
+    const result = await ensembleWatches({ live: await this.target(flags), heavy, path, top }, this.signal)
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return this.present(result, watchesText)

@@ -5,7 +5,6 @@ import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
 import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { planEpochRepair } from '../../operations/data/epoch/repair.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
@@ -33,8 +32,12 @@ export default class EpochRepair extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { argv, flags: typedFlags } = await this.parse(EpochRepair)
-    const flags = await withDefaultInput(typedFlags, argv as string[], 'member')
-    const member = memberRequest(flags, [...(argv as string[]), flags.config, flags['log-dir']?.[0]])
+    const flags = await this.withDefaultInput(typedFlags, argv as string[], { inPlace: false, members: 'only' })
+    const member = await memberRequest(
+      flags,
+      [...(argv as string[]), flags.config, flags['log-dir']?.[0]],
+      this.targets,
+    )
     if (member !== undefined) {
       const { changeOnPods, planOnMember, epochJob } = await import('../../operations/member/jobs.ts')
       const job = epochJob({ juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss: flags['accept-loss'] })
@@ -42,7 +45,7 @@ export default class EpochRepair extends ChangeCommand {
       const dialog = this.podDialog(flags)
       return changeOnPods(job.kind, request, dialog, (use) => planOnMember(job, request).then(use))
     }
-    const servers = { ...multiInputOf(argv, flags), members: undefined }
+    const servers = { ...multiInputOf(argv, flags, this.targets), members: undefined }
     const change = await planEpochRepair({ ...servers, acceptLoss: flags['accept-loss'], ...this.context })
     return this.changeFiles(await guardLocalChange(change, flags.config ?? (argv as string[])[0]), flags)
   }

@@ -1,7 +1,6 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MEMBERS, MULTI_DATA_DIR_FLAGS, multiInputOf } from '../../cli/flags/input.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { type EpochResult, showEpochs } from '../../operations/data/epoch/inspect.ts'
 import { epochText } from '../../render/data/epoch.ts'
 
@@ -21,7 +20,11 @@ export default class EpochShow extends ZkopsCommand {
 
   async run(): Promise<EpochResult> {
     const { argv, flags: typedFlags } = await this.parse(EpochShow)
-    const flags = await withDefaultInput(typedFlags, argv as string[], 'files')
-    return this.present(await showEpochs({ ...multiInputOf(argv, flags), ...this.context }), epochText)
+    const namesEnsemble = typedFlags.ensemble !== undefined || typedFlags.inventory !== undefined
+    const flags = await this.withDefaultInput(typedFlags, argv as string[], {
+      inPlace: true,
+      members: namesEnsemble ? 'all' : 'first',
+    })
+    return this.present(await showEpochs({ ...multiInputOf(argv, flags, this.targets), ...this.context }), epochText)
   }
 }

@@ -1,6 +1,6 @@
 import { example } from '../../cli/base-command.ts'
 import { CANARY } from '../../cli/flags/health.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import { exitCodeOfStatus, NagiosCommand } from '../../cli/nagios-command.ts'
 import { type CanaryResult, runCanary } from '../../operations/health/canary/run.ts'
 import { jsonText } from '../../render/common/json.ts'
@@ -25,7 +25,7 @@ export default class HealthCanary extends NagiosCommand {
     const { flags } = await this.parse(HealthCanary)
     const { parent, rounds = DEFAULT_ROUNDS, format, warn = [], critical = [] } = flags
     const options = {
-      ...liveOptions(flags),
+      live: await this.target(flags),
       parent,
       warn,
       critical,

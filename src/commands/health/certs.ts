@@ -4,6 +4,7 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { defaultDuration, duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { hasTargetFlag } from '../../config/inventory/target.ts'
 import { type CertsResult, checkCertificates } from '../../operations/health/certs/check.ts'
 import { certsText } from '../../render/health/certs.ts'
 
@@ -43,7 +44,8 @@ export default class HealthCerts extends ZkopsCommand {
   async run(): Promise<CertsResult> {
     const { flags, argv } = await this.parse(HealthCerts)
     const result = await checkCertificates({
-      ...liveOptions(flags),
+      live: argv.length === 0 || hasTargetFlag(flags) ? await this.target(flags) : null,
+      credentials: liveOptions(flags),
       files: argv as string[],
       storePasswordFile: flags['store-password-file'],
       quorumTls: flags['quorum-tls'],

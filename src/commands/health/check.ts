@@ -6,7 +6,7 @@ import { HEALTH } from '../../cli/flags/health.ts'
 import { liveOptions } from '../../cli/flags/live.ts'
 import { exitCodeOfStatus, NagiosCommand } from '../../cli/nagios-command.ts'
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
-import { nameOfTarget } from '../../ensemble/observe-target.ts'
+import { targetName } from '../../ensemble/observe-target.ts'
 import { checkHealth, type HealthResult } from '../../operations/health/check.ts'
 import { HOLD_MS } from '../../operations/health/events.ts'
 import { writeReport } from '../../operations/health/report-file.ts'
@@ -50,12 +50,13 @@ export default class HealthCheck extends NagiosCommand {
     }
 
     let result: HealthResult
+    let cluster = flags.ensemble ?? flags.connect ?? flags.config ?? 'unknown'
     try {
-      result = await checkHealth(checkOptions(flags, this.signal))
+      const live = await this.targets.live({ ...liveOptions(flags), local: flags.local })
+      cluster = targetName(live.target)
+      result = await checkHealth({ live, ...checkOptions(flags, this.signal) })
     } catch (error) {
       // Overwrite the previous report under the same cluster name, or its stale metrics would still look healthy.
-      const fallbackName = flags.ensemble ?? flags.connect ?? flags.config ?? 'unknown'
-      const cluster = await nameOfTarget(liveOptions(flags)).catch(() => fallbackName)
       if (format === 'prometheus') await this.publish(failedPrometheus(cluster, Date.now()), output)
       throw error
     }
@@ -84,11 +85,10 @@ export default class HealthCheck extends NagiosCommand {
 
 const isMonitor = ({ format }: HealthFlags): boolean => format === 'nagios' || format === 'prometheus'
 
-function checkOptions(flags: HealthFlags, signal: AbortSignal): Parameters<typeof checkHealth>[0] {
+function checkOptions(flags: HealthFlags, signal: AbortSignal): Omit<Parameters<typeof checkHealth>[0], 'live'> {
   const { state, local, only = [], skip = [], warn = [], critical = [] } = flags
   const defaultHoldMs = isMonitor(flags) ? HOLD_MS : 0
   return {
-    ...liveOptions(flags),
     only,
     skip,
     warn,

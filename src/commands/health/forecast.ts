@@ -2,11 +2,12 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { defaultDuration, duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
-import { LIVE, liveOptions, stateFile } from '../../cli/flags/live.ts'
+import { LIVE, stateFile } from '../../cli/flags/live.ts'
 import type { ForecastResult } from '../../operations/health/forecast/forecast.ts'
 import { forecast } from '../../operations/health/forecast/run.ts'
 import { forecastText } from '../../render/health/forecast.ts'
 import { DAY_MS } from '../../support/duration.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 export default class HealthForecast extends ZkopsCommand {
   static override summary = 'Forecast when resources and counters will run out.'
@@ -39,8 +40,10 @@ export default class HealthForecast extends ZkopsCommand {
 
   async run(): Promise<ForecastResult> {
     const { args, flags } = await this.parse(HealthForecast)
+    if (args.directory !== undefined) rejectLiveFlags(flags)
     const result = await forecast({
-      ...liveOptions(flags),
+      live: args.directory === undefined ? await this.target(flags) : undefined,
+      config: flags.config,
       directory: args.directory,
       logDir: flags['log-dir'],
       juteMaxbuffer: flags['jute-maxbuffer'],
@@ -52,6 +55,14 @@ export default class HealthForecast extends ZkopsCommand {
     process.exitCode = exitCodeOf(result)
     return this.present(result, forecastText)
   }
+}
+
+function rejectLiveFlags(flags: Readonly<Record<string, unknown>>): void {
+  const liveFlag = ['ensemble', 'connect', 'inventory', 'state', 'interval'].find((name) => flags[name] !== undefined)
+  if (liveFlag === undefined) return
+  throw new ZkopsError('usage', `--${liveFlag} applies to running members and cannot be used with a directory`, {
+    hint: 'Pass either the directory or the flag.',
+  })
 }
 
 function exitCodeOf({ status, ensemble, basis }: ForecastResult): number {

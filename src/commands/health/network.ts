@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { checkNetwork, type NetworkCheck } from '../../operations/health/network/check.ts'
 import { networkText } from '../../render/health/network.ts'
 
@@ -21,7 +21,7 @@ export default class HealthNetwork extends ZkopsCommand {
 
   async run(): Promise<NetworkCheck> {
     const { flags } = await this.parse(HealthNetwork)
-    const result = await checkNetwork({ ...liveOptions(flags), localOnly: flags.here }, this.signal)
+    const result = await checkNetwork({ live: await this.target(flags), localOnly: flags.here }, this.signal)
     process.exitCode = exitCodeOf(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return this.present(result, networkText)

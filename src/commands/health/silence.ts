@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { duration } from '../../cli/flags/common.ts'
-import { LIVE, liveOptions, WINDOW_SCOPE } from '../../cli/flags/live.ts'
+import { LIVE, WINDOW_SCOPE } from '../../cli/flags/live.ts'
 import { type SilenceResult, silenceHealth } from '../../ensemble/state/silence.ts'
 import { scopeText, silenceText } from '../../render/health/maintenance.ts'
 
@@ -27,7 +27,7 @@ export default class HealthSilence extends ZkopsCommand {
     const { flags } = await this.parse(HealthSilence)
     const { state, why, end } = flags
     const result = await silenceHealth({
-      ...liveOptions(flags),
+      live: await this.target(flags),
       shared: flags.shared,
       state,
       why,

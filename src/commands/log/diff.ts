@@ -3,7 +3,6 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { directoryFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { MEMBERS, membersOf } from '../../cli/flags/input.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type CompareLogsResult, compareLogs } from '../../operations/log/diff/compare.ts'
 import { diffText } from '../../render/log/diff.ts'
@@ -34,8 +33,14 @@ export default class LogDiff extends ZkopsCommand {
 
   async run(): Promise<CompareLogsResult> {
     const { args, flags: typedFlags } = await this.parse(LogDiff)
-    const flags = typedFlags.connect === undefined ? typedFlags : await withDefaultInput(typedFlags, [], 'member')
-    const [a, b] = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: true })
+    const flags =
+      typedFlags.connect === undefined
+        ? typedFlags
+        : await this.withDefaultInput(typedFlags, [], { inPlace: false, members: 'none' })
+    const [a, b] = await openSides([args.a, args.b], membersOf(flags, this.targets), {
+      ...this.input(flags),
+      mayEvict: true,
+    })
     if (a === undefined || b === undefined) {
       throw new ZkopsError('usage', `missing argument ${a ? 'B' : 'A and B'}`, { missing: 'files' })
     }

@@ -7,7 +7,6 @@ import { DATA_DIR_FLAGS, MEMBER } from '../../cli/flags/input.ts'
 import { TXN_DATA, TXN_SELECTION } from '../../cli/flags/log.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
 import { resolveSelection } from '../../datadir/read/log-selection.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { openInput } from '../../input/open.ts'
 import { isRepositoryPath } from '../../input/repository.ts'
 import { dumpFilter } from '../../operations/log/dump-filter.ts'
@@ -47,7 +46,7 @@ export default class LogTail extends StreamCommand {
   async run(): Promise<void> {
     const { args, flags: typedFlags } = await this.parse(LogTail)
     this.followsFiles = typedFlags.follow
-    const flags = await withDefaultInput(typedFlags, [args.place], 'files')
+    const flags = await this.withDefaultInput(typedFlags, [args.place], { inPlace: true, members: 'first' })
     const command = flags['decode-with']
     const decode = command === undefined ? flags.decode : { command }
     const paths = args.place === undefined ? [] : [args.place]

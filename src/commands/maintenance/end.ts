@@ -1,5 +1,5 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { LIVE, liveOptions, WINDOW_SCOPE } from '../../cli/flags/live.ts'
+import { LIVE, WINDOW_SCOPE } from '../../cli/flags/live.ts'
 import { endMaintenance, type MaintenanceResult } from '../../ensemble/state/silence.ts'
 import { maintenanceText } from '../../render/health/maintenance.ts'
 
@@ -16,7 +16,7 @@ export default class MaintenanceEnd extends ZkopsCommand {
 
   async run(): Promise<MaintenanceResult> {
     const { flags } = await this.parse(MaintenanceEnd)
-    const result = await endMaintenance({ ...liveOptions(flags), shared: flags.shared, state: flags.state })
+    const result = await endMaintenance({ live: await this.target(flags), shared: flags.shared, state: flags.state })
     return this.present(result, maintenanceText)
   }
 }

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { duration } from '../../cli/flags/common.ts'
-import { LIVE, liveOptions, WINDOW_SCOPE } from '../../cli/flags/live.ts'
+import { LIVE, WINDOW_SCOPE } from '../../cli/flags/live.ts'
 import { type MaintenanceResult, startMaintenance } from '../../ensemble/state/silence.ts'
 import { maintenanceText, scopeText } from '../../render/health/maintenance.ts'
 
@@ -24,7 +24,13 @@ export default class MaintenanceStart extends ZkopsCommand {
   async run(): Promise<MaintenanceResult> {
     const { flags } = await this.parse(MaintenanceStart)
     const { state, why } = flags
-    const result = await startMaintenance({ ...liveOptions(flags), shared: flags.shared, state, why, forMs: flags.for })
+    const result = await startMaintenance({
+      live: await this.target(flags),
+      shared: flags.shared,
+      state,
+      why,
+      forMs: flags.for,
+    })
     this.print(maintenanceText(result) + scopeText(result.scope))
     return result
   }

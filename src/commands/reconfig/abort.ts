@@ -1,7 +1,7 @@
 import { abortChange, type ChangeAborted } from '../../change/ensemble/abort.ts'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import { ABORT } from '../../cli/flags/reconfig.ts'
 import type { ReconfigJournal } from '../../operations/reconfig/plan.ts'
 import { abortedText } from '../../render/reconfig/change.ts'
@@ -20,7 +20,7 @@ export default class ReconfigAbort extends ZkopsCommand {
 
   async run(): Promise<ChangeAborted> {
     const { flags } = await this.parse(ReconfigAbort)
-    const live = liveOptions(flags)
+    const live = await this.target(flags)
     const aborted = await abortChange<ReconfigJournal>(
       'reconfig',
       { live, journal: flags.journal },

@@ -46,7 +46,11 @@ export default class ReconfigAdd extends OnlineChangeCommand {
   async run(): Promise<CheckedResult & Pick<PreparedReconfig, 'next'>> {
     const { argv, flags } = await this.parse(ReconfigAdd)
     const request = { kind: 'add', servers: argv as string[], specs: flags.spec ?? [] } as const
-    const options = { ...reconfigOptions(flags), request, install: installOf(flags, this.progress) }
+    const options = {
+      ...(await reconfigOptions(flags, this.targets)),
+      request,
+      install: installOf(flags, this.progress),
+    }
     const result = await this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
     this.print(stepsText('The whole addition takes these steps', result.next ?? []))
     return result

@@ -32,7 +32,10 @@ export default class ReconfigAddress extends OnlineChangeCommand {
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigAddress)
     const request = { kind: 'address', id: args.id, spec: flags.spec } as const
-    const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
+    const prepared = await prepareReconfig(
+      { ...(await reconfigOptions(flags, this.targets)), request },
+      liveContext(this.signal),
+    )
     return this.applyPrepared(prepared, flags)
   }
 }

@@ -38,7 +38,7 @@ export default class ReconfigApply extends OnlineChangeCommand {
 
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigApply)
-    const options = reconfigOptions(flags)
+    const options = await reconfigOptions(flags, this.targets)
     const context = liveContext(this.signal)
     if (flags.plan !== undefined) {
       return this.applyPrepared(await prepareSaved(await readSavedPlan(flags.plan), options, context), flags)

@@ -41,7 +41,7 @@ export default class ReconfigEnable extends OnlineChangeCommand {
   async run(): Promise<RollResult & Omit<PreparedEnable, 'change'>> {
     const { flags } = await this.parse(ReconfigEnable)
     const options = {
-      ...rollOptions({ ...flags, member: undefined }),
+      ...(await rollOptions({ ...flags, member: undefined }, this.targets)),
       allowDowntime: flags['allow-downtime'],
       assumeNoSuperuser: flags['assume-no-superuser'],
     }

@@ -22,7 +22,10 @@ export default class ReconfigRemove extends OnlineChangeCommand {
   async run(): Promise<CheckedResult> {
     const { argv, flags } = await this.parse(ReconfigRemove)
     const request = { kind: 'remove', ids: argv as string[] } as const
-    const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
+    const prepared = await prepareReconfig(
+      { ...(await reconfigOptions(flags, this.targets)), request },
+      liveContext(this.signal),
+    )
     return this.applyPrepared(prepared, flags)
   }
 }

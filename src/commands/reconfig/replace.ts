@@ -29,7 +29,11 @@ export default class ReconfigReplace extends OnlineChangeCommand {
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigReplace)
     const request = { kind: 'replace', id: args.id, by: flags.with } as const
-    const options = { ...reconfigOptions(flags), request, install: installOf(flags, this.progress) }
+    const options = {
+      ...(await reconfigOptions(flags, this.targets)),
+      request,
+      install: installOf(flags, this.progress),
+    }
     return this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
   }
 }

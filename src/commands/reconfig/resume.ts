@@ -19,7 +19,12 @@ export default class ReconfigResume extends OnlineChangeCommand {
 
   async run(): Promise<CheckedResult> {
     const { flags } = await this.parse(ReconfigResume)
-    const options = { ...reconfigOptions(flags), journal: flags.journal, waitMs: flags.wait, progress: this.progress }
+    const options = {
+      ...(await reconfigOptions(flags, this.targets)),
+      journal: flags.journal,
+      waitMs: flags.wait,
+      progress: this.progress,
+    }
     return this.applyPrepared(await prepareResume(options, liveContext(this.signal)), flags)
   }
 }

@@ -26,7 +26,10 @@ export default class ReconfigRole extends OnlineChangeCommand {
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigRole)
     const request = { kind: 'role', id: args.id, role: args.role as (typeof ROLES)[number] } as const
-    const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
+    const prepared = await prepareReconfig(
+      { ...(await reconfigOptions(flags, this.targets)), request },
+      liveContext(this.signal),
+    )
     return this.applyPrepared(prepared, flags)
   }
 }

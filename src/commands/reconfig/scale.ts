@@ -34,7 +34,11 @@ export default class ReconfigScale extends OnlineChangeCommand {
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigScale)
     const request = { kind: 'scale', voters: args.voters, joiners: flags.with ?? [] } as const
-    const options = { ...reconfigOptions(flags), request, install: installOf(flags, this.progress) }
+    const options = {
+      ...(await reconfigOptions(flags, this.targets)),
+      request,
+      install: installOf(flags, this.progress),
+    }
     return this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
   }
 }

@@ -1,6 +1,6 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode, exitCodeOfFindings } from '../../cli/exit-codes.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { type ReconfigShowResult, showReconfig } from '../../operations/reconfig/show.ts'
 import { reconfigText } from '../../render/reconfig/show.ts'
 
@@ -17,7 +17,7 @@ export default class ReconfigShow extends ZkopsCommand {
 
   async run(): Promise<ReconfigShowResult> {
     const { flags } = await this.parse(ReconfigShow)
-    const result = await showReconfig(liveOptions(flags), this.signal)
+    const result = await showReconfig(await this.target(flags), this.signal)
     this.print(reconfigText(result, this.stdoutTerminal))
     process.exitCode = result.answered === 0 ? ExitCode.Unreachable : exitCodeOfFindings(result.findings)
     return result

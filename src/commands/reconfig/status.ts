@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { type Changes, changesOf, isUnfinished } from '../../change/ensemble/status.ts'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { reconfigStatusText } from '../../render/reconfig/change.ts'
 
 export default class ReconfigStatus extends ZkopsCommand {
@@ -18,7 +18,7 @@ export default class ReconfigStatus extends ZkopsCommand {
 
   async run(): Promise<Changes> {
     const { flags } = await this.parse(ReconfigStatus)
-    const status = await changesOf('reconfig', { live: liveOptions(flags), all: flags.all })
+    const status = await changesOf('reconfig', { live: await this.target(flags), all: flags.all })
     process.exitCode = isUnfinished(status) ? ExitCode.Findings : ExitCode.Ok
     return this.present(status, reconfigStatusText)
   }

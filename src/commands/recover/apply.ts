@@ -4,7 +4,6 @@ import { ACCEPT_LOSS, requireConfirmation } from '../../cli/flags/accept-loss.ts
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { stepsText } from '../../render/config/steps.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -37,14 +36,20 @@ export default class RecoverApply extends ChangeCommand {
 
   async run(): Promise<(PlanResult | ChangeResult) & { readonly next: readonly string[] }> {
     const { argv, flags: typedFlags } = await this.parse(RecoverApply)
-    const flags = typedFlags.install ? typedFlags : await withDefaultInput(typedFlags, argv as string[], 'files')
-    const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
+    const flags = typedFlags.install
+      ? typedFlags
+      : await this.withDefaultInput(typedFlags, argv as string[], { inPlace: true, members: 'none' })
+    const request = { ...recoverOptions(flags, this.targets), directories: argv as string[], ...this.context }
 
     const isOutputConfirmed = flags.output !== undefined && flags.confirm === flags.output
     const needsConfirmation = flags.execute && !flags['dry-run'] && !isOutputConfirmed
     // The output directory is checked before the slow planning. With --install, only the plan has the text to confirm.
     if (needsConfirmation && !flags.install) requireConfirmation('--execute', flags.confirm, flags.output!)
-    const { change, next, typed: confirmation } = await prepareRecovery(request, installOptions(flags, this.context))
+    const {
+      change,
+      next,
+      typed: confirmation,
+    } = await prepareRecovery(request, await installOptions(flags, this.targets, this.context))
     if (needsConfirmation && change.refused === null) requireConfirmation('--execute', flags.confirm, confirmation)
 
     const result = await this.change(change, flags, confirmation)

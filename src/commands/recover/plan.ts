@@ -3,7 +3,6 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
 import { installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { planText } from '../../render/common/plan.ts'
 import { stepsText } from '../../render/config/steps.ts'
@@ -28,11 +27,13 @@ export default class RecoverPlan extends ZkopsCommand {
 
   async run(): Promise<PlanResult & { readonly next: readonly string[] }> {
     const { argv, flags: typedFlags } = await this.parse(RecoverPlan)
-    const flags = typedFlags.install ? typedFlags : await withDefaultInput(typedFlags, argv as string[], 'files')
-    const request = { ...recoverOptions(flags), directories: argv as string[], ...this.context }
-    const { change, next } = await prepareRecovery(request, installOptions(flags, this.context))
+    const flags = typedFlags.install
+      ? typedFlags
+      : await this.withDefaultInput(typedFlags, argv as string[], { inPlace: true, members: 'none' })
+    const request = { ...recoverOptions(flags, this.targets), directories: argv as string[], ...this.context }
+    const { change, next } = await prepareRecovery(request, await installOptions(flags, this.targets, this.context))
     const { plan, refused, findings } = change
-    this.print(planText(change, this.stdoutTerminal.style))
+    this.print(planText(change, this.stdoutTerminal.style, this.targets.shown?.text))
     this.print(stepsText('Next steps after recover apply', next))
     if (refused !== null) process.exitCode = ExitCode.Refused
     return { plan, refused, findings, next }

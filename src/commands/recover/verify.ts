@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { zookeeperRelease } from '../../cli/flags/common.ts'
-import { LIVE, liveContext, liveOptions, runningOptions } from '../../cli/flags/live.ts'
+import { LIVE, liveContext, runningOptions } from '../../cli/flags/live.ts'
 import { checkFiles, type VerifyRecovery } from '../../operations/recover/check-files.ts'
 import { verifiedText } from '../../render/common/checks.ts'
 
@@ -34,7 +34,7 @@ export default class RecoverVerify extends ZkopsCommand {
       result = await checkFiles({ directory, zookeeper: flags.zookeeper, signal, progress })
     } else {
       const { checkEnsemble } = await import('../../operations/recover/check-ensemble.ts')
-      result = await checkEnsemble(directory, liveOptions(flags), liveContext(signal))
+      result = await checkEnsemble(directory, await this.target(flags), liveContext(signal))
     }
     if (result.verified.some(({ ok }) => ok === false)) process.exitCode = ExitCode.Findings
     return this.present(result, verifiedText)

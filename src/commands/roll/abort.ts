@@ -1,6 +1,5 @@
 import { abortChange, type ChangeAborted } from '../../change/ensemble/abort.ts'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { liveOptions } from '../../cli/flags/live.ts'
 import { ABORT } from '../../cli/flags/reconfig.ts'
 import { abortedText } from '../../render/reconfig/change.ts'
 
@@ -18,7 +17,7 @@ export default class RollAbort extends ZkopsCommand {
 
   async run(): Promise<ChangeAborted> {
     const { flags } = await this.parse(RollAbort)
-    const aborted = await abortChange('roll', { live: liveOptions(flags), journal: flags.journal })
+    const aborted = await abortChange('roll', { live: await this.target(flags), journal: flags.journal })
     return this.present(aborted, abortedText)
   }
 }

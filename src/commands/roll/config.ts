@@ -54,7 +54,7 @@ export default class RollConfig extends OnlineChangeCommand {
     }
     const removesClientPort = flags.set?.includes('clientPort=')
     const kind = configKind(request, onDiffs, { isPreview: flags['dry-run'], removesClientPort })
-    const change = await prepareRoll(rollOptions(flags), this.context, kind)
+    const change = await prepareRoll(await rollOptions(flags, this.targets), this.context, kind)
     return this.applyPrepared({ change, files }, flags)
   }
 }

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
+import { memberHere } from '../../cli/default-input.ts'
 import { ROLL, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
-import { memberHere } from '../../input/member/own.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'
 import { restartKind } from '../../operations/roll/restart.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
@@ -31,8 +31,8 @@ export default class RollRestart extends OnlineChangeCommand {
 
   async run(): Promise<RollResult> {
     const { flags } = await this.parse(RollRestart)
-    const options = rollOptions(flags)
-    const servers = flags.here ? [await memberHere(options.live)] : options.servers
+    const options = await rollOptions(flags, this.targets)
+    const servers = flags.here ? [await memberHere(options.live.target, this.targets)] : options.servers
     return this.applyPrepared({ change: await prepareRoll({ ...options, servers }, this.context, restartKind) }, flags)
   }
 }

@@ -1,5 +1,5 @@
 import { example } from '../../cli/base-command.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { JOURNAL } from '../../cli/flags/reconfig.ts'
 import { acceptedRisks, ROLL, ROLLBACK } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
@@ -28,7 +28,7 @@ export default class RollResume extends OnlineChangeCommand {
   async run(): Promise<RollResult> {
     const { flags } = await this.parse(RollResume)
     const options = {
-      live: liveOptions(flags),
+      live: await this.target(flags),
       journal: flags.journal,
       exec: flags.exec,
       accept: acceptedRisks(flags.accept),

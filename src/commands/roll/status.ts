@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { type Changes, changesOf, isUnfinished } from '../../change/ensemble/status.ts'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE } from '../../cli/flags/live.ts'
 import { rollStatusText } from '../../render/roll/roll.ts'
 
 export default class RollStatus extends ZkopsCommand {
@@ -18,7 +18,7 @@ export default class RollStatus extends ZkopsCommand {
 
   async run(): Promise<Changes> {
     const { flags } = await this.parse(RollStatus)
-    const status = await changesOf('roll', { live: liveOptions(flags), all: flags.all })
+    const status = await changesOf('roll', { live: await this.target(flags), all: flags.all })
     process.exitCode = isUnfinished(status) ? ExitCode.Findings : ExitCode.Ok
     return this.present(status, rollStatusText)
   }

@@ -53,7 +53,7 @@ export default class RollTls extends OnlineChangeCommand {
       files = diffs
     })
     const change = await prepareRoll(
-      { ...rollOptions({ ...flags, member: undefined }), kind: 'roll tls' },
+      { ...(await rollOptions({ ...flags, member: undefined }, this.targets)), kind: 'roll tls' },
       this.context,
       kind,
     )

@@ -32,7 +32,7 @@ export default class RollUpgrade extends OnlineChangeCommand {
     const { context } = this
     const kind = upgradeKind(flags.to, context.progress)
     return this.applyPrepared(
-      { change: await prepareRoll({ ...rollOptions(flags), to: flags.to }, context, kind) },
+      { change: await prepareRoll({ ...(await rollOptions(flags, this.targets)), to: flags.to }, context, kind) },
       flags,
     )
   }

@@ -2,7 +2,6 @@ import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
 import { directoryFlag, REPEATABLE, textFlag } from '../../cli/flags/common.ts'
-import { inputOf } from '../../cli/flags/input.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { TREE } from '../../cli/flags/tree.ts'
 import { ServerCommand } from '../../cli/server-command.ts'
@@ -54,7 +53,7 @@ export default class SandboxUp extends ZkopsCommand {
 
   async run(): Promise<SandboxStatus> {
     const { flags } = await this.parse(SandboxUp)
-    const source = repositorySource([], inputOf(flags))
+    const source = repositorySource([], this.input(flags))
     const options = {
       name: flags.name,
       dir: flags.dir,

@@ -28,7 +28,7 @@ export default class SnapshotCat extends ZkopsCommand {
 
   async run(): Promise<ValueJson> {
     const { args, flags } = await this.parse(SnapshotCat)
-    const { location, path } = await treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, this.input(flags))
     const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const storedValue = await valueAt(source, path, flags.decode)

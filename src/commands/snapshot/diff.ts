@@ -8,7 +8,6 @@ import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { pointInTimeFlag } from '../../cli/flags/tree.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
-import { withDefaultInput } from '../../input/default.ts'
 import type { TreeLocation } from '../../input/open.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type DiffSnapshotsResult, diffSnapshots } from '../../operations/snapshot/diff/diff.ts'
@@ -57,12 +56,15 @@ export default class SnapshotDiff extends ZkopsCommand {
     const { args, flags: typedFlags } = await this.parse(SnapshotDiff)
     const flags =
       typedFlags.connect === undefined
-        ? await withDefaultInput(typedFlags, [args.a], 'files')
-        : await withDefaultInput(typedFlags, [], 'member')
+        ? await this.withDefaultInput(typedFlags, [args.a], { inPlace: true, members: 'first' })
+        : await this.withDefaultInput(typedFlags, [], { inPlace: false, members: 'none' })
     const { format, stat, config } = flags
     const { style } = this.stdoutTerminal
     const writer = changeWriter({ format, style, ...valueOptions(flags) }, (text) => this.output.write(text))
-    const [a, second] = await openSides([args.a, args.b], membersOf(flags), { ...this.input(flags), mayEvict: false })
+    const [a, second] = await openSides([args.a, args.b], membersOf(flags, this.targets), {
+      ...this.input(flags),
+      mayEvict: false,
+    })
     // A single member is compared with itself, at two points in time.
     const b = second === undefined && isMember(a) ? a : second
     const listeners = this.jsonEnabled() ? {} : { onChange: writer.onChange, onPair: writer.onPair }

@@ -35,7 +35,7 @@ export default class SnapshotDu extends ZkopsCommand {
     const defaultTop = this.jsonEnabled() ? undefined : DEFAULT_TOP
     const result = await duSnapshot({
       ...this.input(flags),
-      ...(await treeArguments(args, flags)),
+      ...(await treeArguments(args, this.input(flags))),
       depth: flags.depth,
       top: flags.top ?? defaultTop,
       ncdu: flags.ncdu === undefined ? undefined : { file: flags.ncdu, version: this.config.version },

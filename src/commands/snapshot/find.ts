@@ -32,7 +32,7 @@ export default class SnapshotFind extends StreamCommand {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SnapshotFind)
-    const { location, path } = await treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, this.input(flags))
     const criteria = criteriaOf<NodeKind>(flags, path)
     const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const line = foundLine(flags, source)

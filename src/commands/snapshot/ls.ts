@@ -26,7 +26,7 @@ export default class SnapshotLs extends ZkopsCommand {
 
   async run(): Promise<ListingJson> {
     const { args, flags } = await this.parse(SnapshotLs)
-    const { location, path } = await treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, this.input(flags))
     const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: true } })
     const listing = await listChildren(source, path)

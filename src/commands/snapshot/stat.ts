@@ -22,7 +22,7 @@ export default class SnapshotStat extends ZkopsCommand {
 
   async run(): Promise<ZnodeStatJson> {
     const { args, flags } = await this.parse(SnapshotStat)
-    const { location, path } = await treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, this.input(flags))
     const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const znode = await znodeAt(source, path)

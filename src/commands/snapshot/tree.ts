@@ -23,7 +23,7 @@ export default class SnapshotTree extends ZkopsCommand {
 
   async run(): Promise<TreeJson> {
     const { args, flags } = await this.parse(SnapshotTree)
-    const { location, path } = await treeArguments(args, flags)
+    const { location, path } = await treeArguments(args, this.input(flags))
     const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const branch = await treeBelow(source, { ...flags, path })
     this.print(treeText(branch, this.stdoutTerminal.style))

@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
 import { example } from '../../cli/base-command.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext, liveOptions, optionsAt } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { accept, onConflict, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { withCopy } from '../../operations/znode/copy/copy.ts'
-import { parseLocations } from '../../operations/znode/copy/locations.ts'
+import { type Location, parseLocations } from '../../operations/znode/copy/locations.ts'
 
 export default class ZnodeCp extends ZnodeChangeCommand {
   static override summary = 'Copy znodes within or between ensembles, or from and to files.'
@@ -32,12 +32,14 @@ export default class ZnodeCp extends ZnodeChangeCommand {
 
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeCp)
+    const locations = parseLocations(args.source, args.target)
+    const ensembleOf = ({ ensemble }: Location) => this.targets.lazy(optionsAt(ensemble ?? 'live', liveOptions(flags)))
     const options = {
       ...this.changeOptions(flags),
-      ...parseLocations(args.source, args.target),
+      ...locations,
       onConflict: flags['on-conflict'],
       showSecrets: flags['show-secrets'],
-      live: liveOptions(flags),
+      ensembles: { source: ensembleOf(locations.source), target: ensembleOf(locations.target) },
       context: liveContext(this.signal),
     }
     return withCopy(options, (prepared) => this.applyPrepared(prepared, flags))

@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { parseAcl } from '../../change/znodes/parse-acl.ts'
 import { example } from '../../cli/base-command.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import { accept, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { readValue } from '../../operations/znode/change/value-input.ts'
@@ -75,7 +75,7 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
     const onCreated = (created: string): void => this.print(`Created ${printable(created)}\n`)
     const request = { ...options, path, sequential, ephemeral, onCreated }
     const plan = sequential || ephemeral ? planDirectCreate : planCreate
-    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
+    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await plan(connection, request), flags),
     )
   }

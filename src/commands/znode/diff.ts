@@ -1,10 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
+import { treeEnsemble } from '../../cli/default-input.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
 import { directoryFlag, juteMaxbuffer, textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE, liveContext, liveOptions, RATE } from '../../cli/flags/live.ts'
+import { LIVE, liveContext, liveOptions, optionsAt, RATE } from '../../cli/flags/live.ts'
 import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { pointInTimeFlag, TREE, treeExitCode } from '../../cli/flags/tree.ts'
@@ -59,9 +60,14 @@ export default class ZnodeDiff extends ZkopsCommand {
   async run(): Promise<ZnodeDiffResult> {
     const { args, flags } = await this.parse(ZnodeDiff)
     const renderOptions = { format: flags.format, style: this.stdoutTerminal.style, ...valueOptions(flags) }
+    const options = liveOptions(flags)
+    const side = (location: string) => ({ location, target: this.targets.lazy(optionsAt(location, options)) })
+    // Unless a flag names the ensemble, a side of the form `live:NAME` selects it for opening a directory too.
+    const namedSide =
+      flags.ensemble === undefined ? [args.a, args.b].find((text) => /^live:[^:]+$/.test(text)) : undefined
     const result = await diffZnodes({
-      a: { location: args.a, at: flags['at-a'], logDir: flags['log-dir-a'] },
-      b: { location: args.b, at: flags['at-b'], logDir: flags['log-dir-b'] },
+      a: { ...side(args.a), at: flags['at-a'], logDir: flags['log-dir-a'] },
+      b: { ...side(args.b), at: flags['at-b'], logDir: flags['log-dir-b'] },
       shared: { at: flags.at, logDir: flags['log-dir'] },
       repository: { endpoint: flags['s3-endpoint'], identity: flags.identity },
       path: flags.path,
@@ -69,7 +75,7 @@ export default class ZnodeDiff extends ZkopsCommand {
       skipsEphemerals: flags['no-ephemerals'],
       rate: flags.rate,
       edited: flags.accept !== undefined,
-      live: liveOptions(flags),
+      live: treeEnsemble(optionsAt(namedSide ?? 'live', options), this.targets),
       juteMaxbuffer: flags['jute-maxbuffer'],
       progress: this.progress,
       ...liveContext(this.signal),

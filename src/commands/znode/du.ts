@@ -1,6 +1,6 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { usageFlags } from '../../cli/flags/browse.ts'
-import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
+import { liveContext, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { diskUsageText } from '../../render/snapshot/du.ts'
 import { type UsageJson, usageJson } from '../../render/znode/json.ts'
 import { diskUsage, lazyDiskUsage, TOP } from '../../znodes/disk-usage.ts'
@@ -27,7 +27,7 @@ export default class ZnodeDu extends ZkopsCommand {
     const path = args.znode
     const walk = { path, sync: flags.sync, progress: this.progress, rate: flags.rate }
     const { depth, top } = flags
-    return withLiveTree(liveOptions(flags), liveContext(this.signal), walk, async (source) => {
+    return withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
       if (this.jsonEnabled()) {
         const usage = await lazyDiskUsage(source, { path, depth, top })
         return usageJson({ ...source, usage })

@@ -1,5 +1,6 @@
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
+import { treeEnsemble } from '../../cli/default-input.ts'
 import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
 import { fileFlag } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions, RATE } from '../../cli/flags/live.ts'
@@ -65,9 +66,9 @@ export default class ZnodeExport extends ZkopsCommand {
     let result: ExportResult
     if (from === undefined) {
       const context = { ...liveContext(signal), readOnly: true }
-      result = await withConnection(liveOptions(flags), context, (live) => exportLive(live, flags.rate, options))
+      result = await withConnection(await this.target(flags), context, (live) => exportLive(live, flags.rate, options))
     } else {
-      const source = { config: undefined, location: flags.from, live: liveOptions(flags) }
+      const source = { config: undefined, location: flags.from, live: treeEnsemble(liveOptions(flags), this.targets) }
       const input = await openInput({ ...this.input(flags), ...source }, 'tree')
       result = await exportOffline(input, from, options)
     }

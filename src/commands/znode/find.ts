@@ -1,6 +1,6 @@
 import { example, StreamCommand } from '../../cli/base-command.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
-import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
+import { liveContext, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import type { ZnodeJson } from '../../render/znode/json.ts'
 import { foundLine } from '../../render/znode/text.ts'
 import { findInBatches, findWithAcls, KINDS, type NodeKind } from '../../znodes/find.ts'
@@ -24,7 +24,7 @@ export default class ZnodeFind extends StreamCommand {
     const { args, flags } = await this.parse(ZnodeFind)
     const criteria = criteriaOf<NodeKind>(flags, args.znode)
     const walk = { path: args.znode, sync: flags.sync, progress: this.progress, rate: flags.rate }
-    await withLiveTree(liveOptions(flags), liveContext(this.signal), walk, async (source) => {
+    await withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
       const line = foundLine(flags, source)
       if (flags.format === 'jsonl') {
         for await (const znode of findWithAcls(source, criteria)) this.output.write(line(znode))

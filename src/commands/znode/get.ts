@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { liveContext, liveOptions, STAT, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
+import { liveContext, STAT, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { valuesBelow } from '../../operations/znode/list.ts'
 import type { SubtreeValuesJson } from '../../render/znode/json.ts'
@@ -36,18 +36,23 @@ export default class ZnodeGet extends ZkopsCommand {
   async run(): Promise<SubtreeValuesJson> {
     const { args, flags } = await this.parse(ZnodeGet)
     const path = args.znode
-    return withLiveTree(liveOptions(flags), liveContext(this.signal), { path, sync: flags.sync }, async (source) => {
-      const storedValue = await valueAt(source, path, flags.decode)
-      if (flags.recursive) return this.printSubtree(source, storedValue, flags)
-      const value = flags['show-secrets'] ? storedValue : withoutSecret(storedValue)
-      const isText = flags.decode || flags.stat || this.isInShell || this.stdoutTerminal.isTTY
-      if (isText) this.print(terminalValueText(value))
-      else if (value.bytes === null) this.note('The value is null.')
-      else if (!this.jsonEnabled()) this.output.write(value.bytes)
-      if (flags.stat) this.print(statText(await znodeAt(source, path), source, this.stdoutTerminal.style))
-      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
-      return valueJson(value, source)
-    })
+    return withLiveTree(
+      await this.target(flags),
+      liveContext(this.signal),
+      { path, sync: flags.sync },
+      async (source) => {
+        const storedValue = await valueAt(source, path, flags.decode)
+        if (flags.recursive) return this.printSubtree(source, storedValue, flags)
+        const value = flags['show-secrets'] ? storedValue : withoutSecret(storedValue)
+        const isText = flags.decode || flags.stat || this.isInShell || this.stdoutTerminal.isTTY
+        if (isText) this.print(terminalValueText(value))
+        else if (value.bytes === null) this.note('The value is null.')
+        else if (!this.jsonEnabled()) this.output.write(value.bytes)
+        if (flags.stat) this.print(statText(await znodeAt(source, path), source, this.stdoutTerminal.style))
+        if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
+        return valueJson(value, source)
+      },
+    )
   }
 
   private async printSubtree(

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import { accept, onConflict, parseWritablePath, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { planImport } from '../../operations/znode/import.ts'
@@ -39,7 +39,7 @@ export default class ZnodeImport extends ZnodeChangeCommand {
     const { args, flags } = await this.parse(ZnodeImport)
     const file = await openExport(args.file, { edited: flags.accept?.includes('edited') === true, signal: this.signal })
     const options = { ...this.changeOptions(flags), file, to: flags.to, onConflict: flags['on-conflict'] }
-    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
+    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planImport(connection, options), flags),
     )
   }

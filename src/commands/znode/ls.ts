@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { liveContext, liveOptions, RATE, STAT, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
+import { liveContext, RATE, STAT, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { countBelow, descendants, listNames, listZnode } from '../../operations/znode/list.ts'
 import { type ListingJson, listingJson } from '../../render/znode/json.ts'
 import { foundLine, longListingLines, nameLine, statText } from '../../render/znode/text.ts'
@@ -35,7 +35,7 @@ export default class ZnodeLs extends ZkopsCommand {
     const { args, flags } = await this.parse(ZnodeLs)
     const path = args.znode
     const walk = { path, sync: flags.sync, rate: flags.rate }
-    return withLiveTree(liveOptions(flags), liveContext(this.signal), walk, async (source) => {
+    return withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
       const listing = await this.list(source, path, flags)
       if (flags.stat) this.print(statText(await znodeAt(source, path), source, this.stdoutTerminal.style))
       return listing

@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
+import { treeEnsemble } from '../../cli/default-input.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
@@ -43,12 +44,17 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeRestore)
     checkConfirmedPath(flags.confirm, args.znode)
-    const source = { config: undefined, location: flags.from, live: liveOptions(flags), isForLive: true }
+    const source = {
+      config: undefined,
+      location: flags.from,
+      live: treeEnsemble(liveOptions(flags), this.targets),
+      isForLive: true,
+    }
     const input = await openInput({ ...this.input(flags), ...source }, 'tree')
     const tree = await openOfflineTree(input).catch((error: unknown) => rethrowSourceError(error, flags.from))
     const { prune, 'show-secrets': showSecrets } = flags
     const options = { ...this.changeOptions(flags, args.znode), path: args.znode, tree, prune, showSecrets }
-    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
+    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planRestore(connection, options), flags),
     )
   }

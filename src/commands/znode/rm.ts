@@ -3,7 +3,7 @@ import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { SELECTION } from '../../cli/flags/common.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import {
   accept,
   CONFIRM,
@@ -66,7 +66,7 @@ export default class ZnodeRm extends ZnodeChangeCommand {
       criteria,
       ifVersion: flags['if-version'],
     }
-    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
+    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planRemove(connection, options), flags, recursive ? args.znode : null),
     )
   }

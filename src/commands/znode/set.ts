@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { IF_VERSION, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
@@ -45,7 +45,7 @@ export default class ZnodeSet extends ZnodeChangeCommand {
     const { 'if-version': ifVersion, 'show-secrets': showSecrets, create } = flags
     const isFromFile = args.data === '-' || flags.file !== undefined
     const options = { ...this.changeOptions(flags), path: args.znode, data, isFromFile, ifVersion, showSecrets, create }
-    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
+    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planSet(connection, options), flags),
     )
   }

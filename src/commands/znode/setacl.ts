@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { fileFlag, REPEATABLE } from '../../cli/flags/common.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import { accept, CONFIRM, checkConfirmedPath, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { aclRequest } from '../../operations/znode/change/acl-input.ts'
@@ -55,7 +55,7 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
     const path = args.znode
     const subtree = recursive ? path : undefined
     const options = { ...this.changeOptions(flags, subtree), path, request, recursive, digestAlgorithm }
-    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
+    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planSetAcl(connection, options), flags),
     )
   }

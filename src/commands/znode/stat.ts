@@ -1,5 +1,5 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { liveContext, liveOptions, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
+import { liveContext, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { treeStateJson, type ZnodeStatJson, znodeJson } from '../../render/znode/json.ts'
 import { statText } from '../../render/znode/text.ts'
 import { znodeAt } from '../../znodes/listing.ts'
@@ -20,11 +20,16 @@ export default class ZnodeStat extends ZkopsCommand {
   async run(): Promise<ZnodeStatJson> {
     const { args, flags } = await this.parse(ZnodeStat)
     const path = args.znode
-    return withLiveTree(liveOptions(flags), liveContext(this.signal), { path, sync: flags.sync }, async (source) => {
-      const znode = await znodeAt(source, path)
-      this.print(statText(znode, source, this.stdoutTerminal.style))
-      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
-      return { ...znodeJson(znode, source), ...treeStateJson(source) }
-    })
+    return withLiveTree(
+      await this.target(flags),
+      liveContext(this.signal),
+      { path, sync: flags.sync },
+      async (source) => {
+        const znode = await znodeAt(source, path)
+        this.print(statText(znode, source, this.stdoutTerminal.style))
+        if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
+        return { ...znodeJson(znode, source), ...treeStateJson(source) }
+      },
+    )
   }
 }

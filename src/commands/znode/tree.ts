@@ -1,6 +1,6 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { TREE_LIMITS } from '../../cli/flags/browse.ts'
-import { liveContext, liveOptions, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
+import { liveContext, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { branchJson, type TreeJson, treeStateJson } from '../../render/znode/json.ts'
 import { treeText } from '../../render/znode/text.ts'
 import { treeBelow } from '../../znodes/listing.ts'
@@ -22,7 +22,7 @@ export default class ZnodeTree extends ZkopsCommand {
     const { args, flags } = await this.parse(ZnodeTree)
     const path = args.znode
     const walk = { path, sync: flags.sync, progress: this.progress, rate: flags.rate }
-    return withLiveTree(liveOptions(flags), liveContext(this.signal), walk, async (source) => {
+    return withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
       const branch = await treeBelow(source, { ...flags, path })
       this.print(treeText(branch, this.stdoutTerminal.style))
       if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { liveContext } from '../../cli/flags/live.ts'
 import { accept, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { type ChangeList, listChanges } from '../../operations/znode/change/recorded.ts'
@@ -36,7 +36,7 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
     const { args, flags } = await this.parse(ZnodeUndo)
     const printNote = (text: string) => this.note(printable(text))
     const options = { ...this.changeOptions(flags), id: args.id, parents: flags.parents, notify: printNote }
-    return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) => {
+    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) => {
       if (!flags.list) return this.applyPrepared(await planUndo(connection, options), flags)
       const list = await listChanges(connection)
       return this.present(list, changeListText)

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { example, StreamCommand } from '../../cli/base-command.ts'
 import { textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE, liveContext, liveOptions, ZNODE } from '../../cli/flags/live.ts'
+import { LIVE, liveContext, ZNODE } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { watchZnode } from '../../operations/znode/watch.ts'
 import type { WatchEventJson } from '../../render/znode/json.ts'
@@ -36,7 +36,7 @@ export default class ZnodeWatch extends StreamCommand {
     const { args, flags } = await this.parse(ZnodeWatch)
     const options = { format: flags.format, width: flags['data-width'], showSecrets: flags['show-secrets'] }
     const line = watchEventLine(options, this.stdoutTerminal.style)
-    await watchZnode(liveOptions(flags), liveContext(this.signal), {
+    await watchZnode(await this.target(flags), liveContext(this.signal), {
       path: args.znode,
       children: flags.children,
       recursive: flags.recursive,

@@ -4,6 +4,7 @@
  */
 
 import { ZkopsError } from '../../support/errors.ts'
+import { hostAddressText } from '../../support/host-address.ts'
 import { type Address, type Connect, parseConnect } from './connect.ts'
 import {
   type ClientConfigs,
@@ -24,7 +25,7 @@ import {
 
 /** A target as its source defines it, before flags are applied. */
 export interface TargetBase
-  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'flags' | 'selector' | 'clientConfig'>,
+  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'flags' | 'selector' | 'given' | 'clientConfig'>,
     StoredCredentials {
   readonly timeoutMs: number | null
   /** Replaces `connect` if TLS is enabled. */
@@ -77,19 +78,30 @@ export function withOptions(
   const connect = usesTls ? (secureConnect ?? base.connect) : base.connect
   if (connect.length === 0) throw noClientPort(base, usesTls)
   const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
-  // Printed commands name the ensemble even if it was selected by default or by ZKOPS_ENSEMBLE.
-  const selector = selectorOf({ ...options, ensemble: base.source.kind === 'inventory' ? base.ensemble! : undefined })
-  const flags = targetFlags({ ...options, ...selector })
+  const { selector, given } = selectionOf(base, options)
+  const flags = targetFlags({ ...given, ...selector })
   const target = {
     ...baseFields,
     connect,
     timeoutMs,
     flags,
     selector,
+    given,
     clientConfig: options.clientConfig ?? clientConfig,
     ...credentials,
   }
   return options.executor ? { ...target, executor: options.executor } : target
+}
+
+/** The flags that select the same target again. An address has the context and the namespace that it was read in. */
+export function selectionOf(
+  { source, ensemble }: TargetBase,
+  options: LiveOptions,
+): Pick<Target, 'selector' | 'given'> {
+  const hasAddress = source.kind === 'host' && options.connect !== undefined
+  const given = hasAddress ? { ...options, connect: hostAddressText(source.address) } : options
+  // Printed commands name the ensemble even if it was selected by default or by ZKOPS_ENSEMBLE.
+  return { given, selector: selectorOf({ ...given, ensemble: source.kind === 'inventory' ? ensemble! : undefined }) }
 }
 
 function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {

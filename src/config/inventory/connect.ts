@@ -6,6 +6,9 @@ import { DEFAULT_PORTS } from './inventory.ts'
 
 export type Address = HostPort
 
+/** Text that begins with `host:port`, as opposed to a name or a path. */
+export const CLIENT_ADDRESS = /^[\w.[\]:-]+:\d+([,/]|$)/
+
 export interface Connect {
   readonly addresses: readonly Address[]
   /** Null if the connect string has no chroot path. */

@@ -40,8 +40,6 @@ export interface PortOptions {
   readonly authUser?: string | undefined
   readonly authScheme?: string | undefined
   readonly passwordFile?: string | undefined
-  /** The answer to an earlier prompt. It is a function, so that it is never serialized. */
-  readonly enteredPassword?: (() => string) | undefined
   readonly tlsCa?: string | undefined
   readonly tlsCert?: string | undefined
   readonly tlsKey?: string | undefined
@@ -150,11 +148,10 @@ function authOf(
 
 function passwordSource(
   storedAuth: InventoryAuth | null,
-  { enteredPassword, passwordFile }: PortOptions,
+  { passwordFile }: PortOptions,
   environment: Environment,
   variable: string,
 ): PasswordSource {
-  if (enteredPassword !== undefined) return { kind: 'entered', read: enteredPassword }
   if (passwordFile !== undefined) return { kind: 'file', file: passwordFile }
   if (environment[variable] !== undefined) return { kind: 'environment', variable }
   if (storedAuth?.passwordEnv != null) return { kind: 'environment', variable: storedAuth.passwordEnv }

@@ -4,6 +4,7 @@
  */
 
 import { ZkopsError } from '../../support/errors.ts'
+import type { Finding } from '../../support/finding.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { Address } from './connect.ts'
@@ -65,7 +66,36 @@ export interface Target extends Credentials, Pick<InventoryEnsemble, 'thresholds
   readonly flags: string
   /** The part of them that offline commands take. */
   readonly selector: Selector
+  /** The flags as they were passed, for printed commands and for limits that apply only if they are given. */
+  readonly given: LiveOptions
 }
+
+export interface FoundTarget {
+  readonly target: Target
+  /** Findings about the inventory. */
+  readonly findings: readonly Finding[]
+}
+
+/** The part of a target that needs no credentials and no client port. */
+export type TargetHosts = Pick<
+  Target,
+  'ensemble' | 'source' | 'servers' | 'connect' | 'zookeeper' | 'backup' | 'selector' | 'given'
+>
+
+/** The target of a command that may not need one. It is resolved at the first call, and stays the same. */
+export interface LazyTarget {
+  hosts(): Promise<TargetHosts>
+  live(): Promise<FoundTarget>
+}
+
+export function asLazy(live: FoundTarget): LazyTarget {
+  return { hosts: async () => live.target, live: async () => live }
+}
+
+/** No flag, variable or inventory names any server, and this host has none. */
+export class NoTargetError extends ZkopsError {}
+
+export const isNoTarget = (error: unknown): boolean => error instanceof NoTargetError
 
 /** The flags that select an ensemble whose members can be reached. */
 export interface Selector {
@@ -78,6 +108,10 @@ export interface Selector {
 export function selectorOf({ inventory, ensemble, connect, sudo }: Selector): Selector {
   return { inventory, ensemble, connect, sudo }
 }
+
+/** Whether a flag selects the target, so that no default applies. */
+export const hasTargetFlag = ({ inventory, ensemble, connect, config }: LiveOptions): boolean =>
+  [inventory, ensemble, connect, config].some((flag) => flag !== undefined)
 
 /** The flags of live commands. A flag that was not passed is undefined. */
 export interface LiveOptions extends CredentialOptions, Selector {

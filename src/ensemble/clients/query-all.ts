@@ -6,7 +6,7 @@ import type { QueryOptions, Report } from '../../net/observe/query.ts'
 import type { Finding } from '../../support/finding.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import { accessOf } from '../access.ts'
-import { findTarget, type LiveOptions } from '../inventory/target.ts'
+import type { FoundTarget } from '../inventory/target.ts'
 import { type MemberPlace, placeOf } from '../member-status.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
 import { isStandalone, memberKey, type Overview } from '../overview.ts'
@@ -29,8 +29,7 @@ export interface QueryableEnsemble extends ObservedTarget {
 }
 
 /** Throws as findTarget does. */
-export async function queryEnsemble(options: LiveOptions, signal: AbortSignal): Promise<QueryableEnsemble> {
-  const found = await findTarget(options)
+export async function queryEnsemble(found: FoundTarget, signal: AbortSignal): Promise<QueryableEnsemble> {
   const query = { ...(await accessOf(found.target)), signal }
   const observed = await observeFound(found, { access: query, keeper: true, signal })
   const members = addressableMembers(observed.overview)

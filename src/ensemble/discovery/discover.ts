@@ -84,6 +84,13 @@ export function baseOfAddress(address: HostAddress, options: Options): Promise<T
   )
 }
 
+/** The ensemble of this host's server, for a command that has another target. Throws like `discover`. */
+export async function peekAtLocalBase(): Promise<TargetBase | undefined> {
+  const { server, report } = await peekAtThisHost({})
+  if (server === undefined) return undefined
+  return baseOfDiscovery(await discoverFromThisHost({ server, report }, LOCAL, searchOf({})), LOCAL, false)
+}
+
 /** The target of a command that names none. Undefined if this host has no server. Throws like `discover`. */
 export async function baseOfThisHost(options: Options): Promise<TargetBase | undefined> {
   const { server } = await selectThisHost(options)

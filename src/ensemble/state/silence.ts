@@ -6,7 +6,7 @@
 import { DAY_MS } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { userName } from '../../support/user.ts'
-import { findTarget, type LiveOptions, type Target } from '../inventory/target.ts'
+import type { FoundTarget, Target } from '../inventory/target.ts'
 import { targetName } from '../observe-target.ts'
 import { lastToEnd, maintenanceOf, windowsOf } from './find-window.ts'
 import { silenceFileOf, stateFileFor } from './state-owner.ts'
@@ -15,7 +15,8 @@ import { endWindows, writeWindow } from './write-window.ts'
 
 export type { Silence } from './window-files.ts'
 
-interface SilenceOptions extends LiveOptions {
+interface SilenceOptions {
+  readonly live: FoundTarget
   readonly state: string | undefined
   readonly forMs: number | undefined
   readonly why: string | undefined
@@ -81,7 +82,7 @@ interface SelectedChecks {
 }
 
 async function selectChecks(options: SilenceOptions): Promise<SelectedChecks> {
-  const { target } = await findTarget(options)
+  const { target } = options.live
   const ensemble = targetName(target)
   const stateFile = stateFileFor(target, options.state)
   const windows = await windowsOf(target, stateFile)
@@ -180,7 +181,7 @@ export const endMaintenance = (options: MaintenanceOptions): Promise<Maintenance
  * cannot disagree. The result also includes the window that was active before.
  */
 async function changeWindow(options: SilenceOptions): Promise<MaintenanceResult> {
-  const ended = await maintenanceOf((await findTarget(options)).target, options.state)
+  const ended = await maintenanceOf(options.live.target, options.state)
   const { ensemble, file, silence, scope } = await silenceHealth(options)
   return { ensemble, file, maintenance: silence, ended, scope }
 }

@@ -12,7 +12,7 @@ import type { SourceContext } from '../../net/observe/source.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 import { tlsMaterial } from '../access.ts'
-import { findTarget, type LiveOptions, type Target } from '../inventory/target.ts'
+import type { FoundTarget, Target } from '../inventory/target.ts'
 import { isThisMachine } from '../member-host.ts'
 import { memberAddressesOf } from '../observe-target.ts'
 import { routesOf } from '../routes.ts'
@@ -111,8 +111,8 @@ function plaintextAddressOf(member: Member): MemberAddress | undefined {
 }
 
 /** Null if the member does not respond. Throws `usage` and `input.*`. */
-export async function queryMember(live: LiveOptions, id: number, signal: AbortSignal): Promise<MemberResponse | null> {
-  const { target } = await findTarget(live)
+export async function queryMember(live: FoundTarget, id: number, signal: AbortSignal): Promise<MemberResponse | null> {
+  const { target } = live
   const address = memberAddressesOf(target).find((member) => member.id === id)
   if (address === undefined) return null
   return queryAddress(address, { tls: await tlsMaterial(target.tls), routes: routesOf(target) }, signal)

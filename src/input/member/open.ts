@@ -56,10 +56,10 @@ export interface MemberOptions extends MirrorOptions {
 
 /** Throws `usage`, `input.*`, `refused.*`, `server.*` and `stopped.output`. */
 export async function openMembers(selection: MemberSelection, options: MemberOptions): Promise<MemberLocation[]> {
-  const { servers } = await selectMembers(selection)
+  const { servers, given } = await selectMembers(selection)
   const locatedServers = await Promise.all(servers.map((server) => locateServer(server, options)))
   const members = await openLocated(locatedServers, options)
-  rewritePrintedCommands(members, selection)
+  rewritePrintedCommands(members, targetFlags(selectorOf(given)))
   return members
 }
 
@@ -72,9 +72,8 @@ async function locateServer(server: InventoryServer, { signal, isChange }: Membe
 }
 
 /** The copies are gone when the user runs a printed command, so their paths are replaced with --member. */
-function rewritePrintedCommands(members: readonly MemberLocation[], selection: MemberSelection): void {
+function rewritePrintedCommands(members: readonly MemberLocation[], target: string): void {
   const copies = members.map(({ layout, remote }) => ({ id: remote.server.id, layout }))
-  const target = targetFlags(selectorOf(selection))
   const repair = `zkops data repair${target} --member ${copies.length === 1 ? copies[0]!.id : 'ID'}`
   registerRewrite((text, note) => {
     if (!members.some(({ remote }) => text.includes(remote.root))) return text

@@ -1,16 +1,14 @@
 /* Finds the members that --ensemble and --member select, and their files. */
-import { selectedServer } from '../../config/inventory/target.ts'
-import { findServers, isNoTarget, type Target } from '../../ensemble/inventory/target.ts'
+import { isNoTarget, selectedServer, type Target } from '../../config/inventory/target.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { MemberSelection } from '../open.ts'
 
 /** Without ids, selects every member. Throws `usage` and `input.*`. */
-export async function selectMembers({
-  ids,
-  ...selector
-}: MemberSelection): Promise<Pick<Target, 'servers' | 'zookeeper'>> {
-  const target = await findServers(selector).catch((error) => {
+export async function selectMembers(
+  selection: MemberSelection,
+): Promise<Pick<Target, 'servers' | 'zookeeper' | 'given'>> {
+  const target = await selection.target.hosts().catch((error) => {
     if (!isNoTarget(error)) throw error
     throw new ZkopsError('usage', '--member requires an inventory, but no zkops.yaml was found', {
       hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD, or create one: zkops init ADDRESS',
@@ -27,7 +25,7 @@ export async function selectMembers({
       hint: 'Add servers and exec to the ensemble in zkops.yaml. See: zkops help inventory',
     })
   }
-  const servers = [...new Set(ids ?? allIds)].map((id) => {
+  const servers = [...new Set(selection.ids ?? allIds)].map((id) => {
     const server = selectedServer(target, id)
     if (server.exec !== null || isLocalHost(server.host)) return { ...server, reachesStopped: true }
     if (target.source.kind === 'host') {
@@ -39,5 +37,5 @@ export async function selectMembers({
       hint: 'Add a line such as "exec: ssh {host}" to the ensemble in zkops.yaml. See: zkops help inventory',
     })
   })
-  return { servers, zookeeper: target.zookeeper }
+  return { servers, zookeeper: target.zookeeper, given: target.given }
 }

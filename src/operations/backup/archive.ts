@@ -31,7 +31,7 @@ export interface ArchiveOptions extends LayoutOptions, ArchiverOptions {
 
 /** Runs until the signal fires. Returns whether the last pass stored everything. Throws if it cannot start, or if the data is refused. */
 export async function archive(options: ArchiveOptions): Promise<boolean> {
-  const settings = await backupSettings(options.repository)
+  const settings = backupSettings(options.repository)
   const workSignal = delayedSignal(options.signal, LAST_PASS_MS)
   const source = await openSource(options, workSignal)
 

@@ -64,7 +64,7 @@ const PARALLEL_CHECKS = 2
 
 /** Throws `usage`, `input.*`, `refused.*`, `server.*` and `stopped.*`. Earlier backups are never changed. */
 export async function createBackup(options: CreateOptions): Promise<CreateResult> {
-  const settings = await backupSettings(options.repository)
+  const settings = backupSettings(options.repository)
   const startedMs = Date.now()
   const source = await openSource(options, options)
   try {

@@ -1,6 +1,7 @@
 /* Compares the data, stats and ACLs that a drill's server serves with those in the backup. */
 
 import type { FetchedPointInTime } from '../../backup/fetch.ts'
+import { targetAt } from '../../ensemble/inventory/target.ts'
 import { openInput } from '../../input/open.ts'
 import { passwordFile } from '../../sandbox/files.ts'
 import type { SandboxSpec } from '../../sandbox/state.ts'
@@ -22,12 +23,12 @@ export async function compareWithBackup(
   // The expected tree comes from the stored objects, and not from the snapshot that the server has loaded.
   const input = await openInput({ location: fetched.directory, juteMaxbuffer, signal, progress }, 'tree')
   const expectedTree = await openOfflineTree(input)
-  const live = {
+  const live = await targetAt({
     connect: `127.0.0.1:${sandbox.servers[0]!.clientPort}`,
     authUser: 'super',
     passwordFile: passwordFile(sandbox),
     timeoutMs: CLIENT_TIMEOUT_MS,
-  }
+  })
   const context = { signal, prompt: async () => '' }
   return withLiveTree(live, context, { path: '/', sync: false, progress }, (servedTree) =>
     compareServed(expectedTree, servedTree),

@@ -40,7 +40,7 @@ export interface ExpireOptions extends TaskContext {
 
 /** Plans the expiry, and passes it to `use`. Throws `usage`, `input.*` and the errors of the store. */
 export async function withExpiry<T>(options: ExpireOptions, use: (change: Change) => Promise<T>): Promise<T> {
-  return withRepository(await backupSettings(options.repository), options, async (repository) => {
+  return withRepository(backupSettings(options.repository), options, async (repository) => {
     // List the objects before reading the manifests, so that no published object is mistaken for an orphan.
     const storedObjects = options.keepForMs === undefined ? [] : await listAll(repository.store, '')
     return use(await planExpiry(await new Catalog(repository).refresh(), storedObjects, options))

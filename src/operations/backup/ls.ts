@@ -20,7 +20,7 @@ export interface BackupList {
 
 /** Throws `usage`, `input.*` and the errors of the store. */
 export async function listBackups(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList> {
-  return withRepository(await backupSettings(options), { signal }, async (repository) => {
+  return withRepository(backupSettings(options), { signal }, async (repository) => {
     const catalog = await new Catalog(repository).refresh()
     const statuses = await readStatuses(repository)
     const [status] = statuses

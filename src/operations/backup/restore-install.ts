@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
-import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { onEach } from '../../change/install/site.ts'
 import { ENTER_STAGE, stageFiles } from '../../change/install/stage.ts'
 import { releaseOf } from '../../config/release.ts'
@@ -32,7 +32,7 @@ export async function withInstalledRestore<T>(
   install: InstallOptions,
   use: (change: JobChange) => Promise<T>,
 ): Promise<T> {
-  const { target, findings } = await findTargetToChange(install.live)
+  const { target, findings } = await withWindowFinding(install.live)
   const members = await openAllMembers(serverWork(target, install), options.acceptLoss)
   const { sites, refused } = members
   if (refused !== null) {
@@ -46,7 +46,7 @@ export async function withInstalledRestore<T>(
     ...options,
     zookeeper: release,
     output: join(scratch.directory, 'tree'),
-    repository: { ...options.repository, ensemble: target.selector.ensemble },
+    repository: { ...options.repository, listed: target.backup },
   }
   const destination = { target, findings, members, install }
   const plan = (catalog: Catalog, tree: RestoredTree) => planInstall(catalog, tree, destination, request)

@@ -54,7 +54,7 @@ export async function withRestoredTree<T>(
   use: (change: Change) => Promise<T>,
   plan: (catalog: Catalog, tree: RestoredTree) => Promise<Change>,
 ): Promise<T> {
-  return withRepository(await backupSettings(options.repository), options, async (repository) => {
+  return withRepository(backupSettings(options.repository), options, async (repository) => {
     const refuse = (code: string, why: string): Promise<T> =>
       use(
         refusedChange(emptyPlan(KIND, { repository: repository.store.location }), { code, why, counterexample: null }),

@@ -32,7 +32,7 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
   const output = join(scratch.directory, 'data')
   const request = { signal, progress, output, at: options.at ?? {}, timeline: source.timeline, zookeeper: version }
   try {
-    const requiredFlags = await withRepository(await backupSettings(source), options, async (repository) => {
+    const requiredFlags = await withRepository(backupSettings(source), options, async (repository) => {
       const catalog = await new Catalog(repository).refresh()
       const { fetched, draft } = await restoredTree(catalog, {
         ...request,

@@ -36,7 +36,7 @@ export interface VerifyResult {
 
 /** Damage is reported in the result. Throws if the repository cannot be read at all. */
 export async function verifyBackups(options: VerifyOptions): Promise<VerifyResult> {
-  const settings = await backupSettings(options.repository)
+  const settings = backupSettings(options.repository)
   try {
     return await withRepository(settings, options, async (repository) =>
       verify(await new Catalog(repository).refresh(), options),

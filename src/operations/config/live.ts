@@ -5,7 +5,7 @@ import { compareRunning } from '../../config/compare-running.ts'
 import { baseOfConfig } from '../../config/inventory/from-config.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import { type FoundTarget, type LazyTarget, targetAt } from '../../ensemble/inventory/target.ts'
 import { type RunningConfig, type RunningMember, runningConfig } from '../../ensemble/running-config.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -17,19 +17,19 @@ const NOT_SEEN = { code: 'config.live-not-seen', severity: 'info', level: 'INFO'
 const DIFFERS = { code: 'config.live-differs', severity: 'warning', level: 'HIGH' } as const
 
 /** Returns the given target, or else all members in the files, preferring the address in a member's own file. */
-function resolveLiveOptions({ options, timeoutMs }: LiveQuery, members: readonly Member[]): LiveOptions {
-  if (options !== undefined) return options
+async function queriedTarget({ target, timeoutMs }: LiveQuery, members: readonly Member[]): Promise<FoundTarget> {
+  if (target !== undefined) return target.live()
   const addresses = members.flatMap((member) => {
     const { servers, connect } = baseOfConfig(member)
     const ownEntry = servers.find(({ id, ports }) => BigInt(id) === memberId(member) && ports.client !== null)
     return ownEntry === undefined ? connect : [{ host: ownEntry.clientHost, port: ownEntry.ports.client! }, ...connect]
   })
-  return { connect: [...new Set(addresses.map(hostPort))].join(','), timeoutMs }
+  return targetAt({ connect: [...new Set(addresses.map(hostPort))].join(','), timeoutMs })
 }
 
 export interface LiveQuery {
   /** If undefined, the members listed in each file are queried. */
-  readonly options: LiveOptions | undefined
+  readonly target: LazyTarget | undefined
   readonly timeoutMs: number | undefined
   /** The files are linted even if no member responds. */
   readonly isOptional?: boolean | undefined
@@ -48,10 +48,10 @@ export async function compareLive(
   query: LiveQuery,
   signal: AbortSignal,
 ): Promise<LiveComparison> {
-  const options = resolveLiveOptions(query, members)
+  const live = await queriedTarget(query, members)
   let running: RunningConfig
   try {
-    running = await runningConfig(options, signal)
+    running = await runningConfig(live, signal)
   } catch (error) {
     if (!query.isOptional || !isKind(error, 'server')) throw error
     const message = `not compared with the running configuration: ${error.message}`
@@ -106,7 +106,7 @@ function differencesOf(
   return compareRunning(member, { ...server, membership }, release)
 }
 
-/** Compares a file with one running member, given as an id or `host:port`. Throws `usage`, `server.*`. */
+/** Compares a file with the member of `query` that has this id or `host:port`. Throws `usage`, `server.*`. */
 export async function diffLive(
   member: Member,
   idOrAddress: string,
@@ -114,10 +114,8 @@ export async function diffLive(
   release: Release,
   signal: AbortSignal,
 ): Promise<Omit<DiffedPair, 'a'>> {
-  const selector = /^\d+$/.test(idOrAddress)
-    ? selectById(idOrAddress, query, member)
-    : selectByAddress(idOrAddress, query)
-  const running = await runningConfig(selector.options, signal)
+  const selector = /^\d+$/.test(idOrAddress) ? selectById(idOrAddress) : selectByAddress(idOrAddress)
+  const running = await runningConfig(await queriedTarget(query, [member]), signal)
   const server = running.members.find(selector.matches)
   if (server === undefined) {
     const respondingNames = running.members.map(({ name }) => name).join(', ')
@@ -133,25 +131,18 @@ export async function diffLive(
   return { b: server.name, differences: differencesOf(member, server, running, release) }
 }
 
-/** Which servers to query, and how to recognize the requested one among them. */
+/** How to recognize the requested server among those that respond. */
 interface ServerSelector {
   readonly label: string
-  readonly options: LiveOptions
   readonly matches: (server: RunningMember) => boolean
 }
 
-function selectById(id: string, query: LiveQuery, member: Member): ServerSelector {
-  const options = resolveLiveOptions(query, [member])
-  return { label: `server ${id}`, options, matches: (server) => server.id === Number(id) }
+function selectById(id: string): ServerSelector {
+  return { label: `server ${id}`, matches: (server) => server.id === Number(id) }
 }
 
-/** An address replaces the selected ensemble, but keeps the other options, such as the credentials. */
-function selectByAddress(address: string, { options, timeoutMs }: LiveQuery): ServerSelector {
-  return {
-    label: address,
-    options: { ...options, ensemble: undefined, inventory: undefined, connect: address, timeoutMs },
-    matches: (server) => isAt(server, address),
-  }
+function selectByAddress(address: string): ServerSelector {
+  return { label: address, matches: (server) => isAt(server, address) }
 }
 
 /** Distinguishes the requested server from the other members that were discovered through it. */

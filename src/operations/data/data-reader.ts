@@ -5,9 +5,9 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { selectorOf } from '../../config/inventory/target.ts'
+import { asLazy } from '../../config/inventory/target.ts'
 import type { ElectionMember, StoredData } from '../../ensemble/election.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { completeCopy } from '../../input/member/bundles.ts'
@@ -27,13 +27,13 @@ export type DataReader = (ids: readonly number[]) => Promise<readonly MemberRead
 const isFailureReason = (outcome: object | string): outcome is string => typeof outcome === 'string'
 
 /** The reader lists the files at each call, but transfers and replays only those of a member that have changed. */
-export function dataReader(live: LiveOptions, { signal, progress }: TaskContext): DataReader {
+export function dataReader(live: FoundTarget, { signal, progress }: TaskContext): DataReader {
   const dataByListing = new Map<string, StoredData>()
   // A dead host would cost the whole timeout at each call.
   const failures = new Map<number, string>()
   const openMember = async (id: number): Promise<MemberLocation> => {
     const options = { juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, mayEvict: false, mayBeMissing: true, signal, progress }
-    const [location] = await openMembers({ ...selectorOf(live), ids: [id] }, { ...options, isChange: true })
+    const [location] = await openMembers({ target: asLazy(live), ids: [id] }, { ...options, isChange: true })
     return location!
   }
   const readData = async (id: number, location: MemberLocation): Promise<StoredData | string> => {

@@ -6,7 +6,7 @@
 
 import { targetFlags } from '../../config/inventory/target.ts'
 import { nearestRelease } from '../../config/release.ts'
-import { findTarget, type Target } from '../../ensemble/inventory/target.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
 import { leaderlessPeriods } from '../../serverlog/leaderless.ts'
 import type { History, Member } from '../../serverlog/members.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -80,12 +80,12 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     hosts: state.hostFacts,
     overruled: overruledMembers(members),
     listed: bundleLint?.listed,
-    ...(await commandTargets(bundles, options)),
+    ...commandTargets(bundles, options),
   }
   const localDrafts = drafts.map((finding) => withLocalCommands(withSearchedPlaces(finding, hosts), evidence))
   const { findings, recovery } = planRecovery([...localDrafts, ...logLevelNotes(drafts, serverLogs.muted)], evidence)
   const cause = likelyCause(findings)
-  const hint = bundles === undefined ? await collectHint(options.live, cause, members.length) : undefined
+  const hint = bundles === undefined ? collectHint(options.live, cause, members.length) : undefined
 
   return {
     cause: cause?.code ?? null,
@@ -153,14 +153,12 @@ function unknownHealthNotes(health: CurrentState['health']): readonly DiagnosisF
 }
 
 /** How the commands of the recovery select the ensemble. */
-async function commandTargets(
+function commandTargets(
   bundles: BundleEvidence | undefined,
   { collected, inventory, live }: DiagnoseOptions,
-): Promise<Pick<Evidence, 'bundleFlags' | 'collected' | 'target'>> {
+): Pick<Evidence, 'bundleFlags' | 'collected' | 'target'> {
   const bundleFlags = bundles && targetFlags(collected?.selector ?? { inventory, ensemble: bundles.health.ensemble })
-  if (collected !== undefined || live === undefined) return { bundleFlags, collected, target: collected }
-  const { target } = await findTarget(live)
-  return { bundleFlags, collected, target }
+  return { bundleFlags, collected, target: collected ?? live?.target }
 }
 
 /** The findings are ranked, so only the first can be the likely cause. */

@@ -1,6 +1,6 @@
 /* The live part of a diagnosis: the health check, and the hint to use --collect. */
 
-import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberHealth } from '../../ensemble/member-status.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -12,7 +12,7 @@ import type { DiagnosisFinding } from './result.ts'
 /** These findings show a failure, but not its cause on the server. */
 const SEEN_FROM_OUTSIDE = /^(?:health|client)\./
 
-export interface LiveTarget extends LiveOptions {
+export interface LiveTarget extends FoundTarget {
   /** The state file of the health check, if it is not the default one. */
   readonly state?: string | undefined
 }
@@ -39,7 +39,7 @@ export async function checkLive(
   const ruleOptions = { only: [], skip, warn: [], critical: [] }
   const observed: ObservedMember[] = []
   const health = await checkHealth({
-    ...live,
+    live,
     ...ruleOptions,
     state: live.state,
     readOnly: true,
@@ -72,14 +72,14 @@ function connectionFailure({ answer, failures }: ObservedMember): ObservedState[
 }
 
 /** Suggests --collect if the cause is unknown, or if it could add the logs of further servers. */
-export async function collectHint(
-  live: LiveOptions | undefined,
+export function collectHint(
+  live: FoundTarget | undefined,
   cause: DiagnosisFinding | undefined,
   loggedServerCount: number,
-): Promise<string | undefined> {
+): string | undefined {
   const isCauseUnknown = cause === undefined || isSymptom(cause) || SEEN_FROM_OUTSIDE.test(cause.code)
   if (live !== undefined) {
-    const { servers, flags } = (await findTarget(live)).target
+    const { servers, flags } = live.target
     if (servers.some(({ exec }) => exec !== null) && (isCauseUnknown || loggedServerCount < servers.length)) {
       return `To add the logs and the state of every member's host, run: zkops diagnose${flags} --collect`
     }

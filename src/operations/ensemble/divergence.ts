@@ -2,9 +2,9 @@
 
 import { assessEnsemble } from '../../ensemble/assess.ts'
 import type { SecretPrompt } from '../../ensemble/inventory/password.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
-import { type LiveOptions, targetName } from '../../ensemble/observe-target.ts'
+import { targetName } from '../../ensemble/observe-target.ts'
 import { authOf, prefixChroot } from '../../ensemble/session.ts'
 import { type MemberState, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { ascending } from '../../support/bigint.ts'
@@ -83,11 +83,10 @@ export interface TreeRequest {
 
 /** Throws `usage` and `input.*`. Members that do not respond are part of the result. */
 export async function findDivergence(
-  options: LiveOptions,
+  foundTarget: FoundTarget,
   signal: AbortSignal,
   request?: TreeRequest,
 ): Promise<Divergence> {
-  const foundTarget = await findTarget(options)
   const { target } = foundTarget
   const auth = request === undefined ? undefined : await authOf(target, request.prompt)
   const { overview } = await assessEnsemble(foundTarget, { signal })

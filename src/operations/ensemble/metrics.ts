@@ -1,9 +1,9 @@
 /* Reads all metrics of every member, or its response to one four-letter command. */
 
 import { accessOf } from '../../ensemble/access.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
-import { type LiveOptions, observeFound } from '../../ensemble/observe-target.ts'
+import { observeFound } from '../../ensemble/observe-target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { unreportedRemedy } from '../../ensemble/unreported-remedy.ts'
 import { type ReadingCommand, readingQuery, responseText } from '../../net/admin/reading-commands.ts'
@@ -31,7 +31,8 @@ export interface EnsembleMetrics extends EnsembleSample {
   readonly findings: readonly Finding[]
 }
 
-export interface MetricsOptions extends LiveOptions {
+export interface MetricsOptions {
+  readonly live: FoundTarget
   /** A metric, or a line of a response, is kept if it matches any of these. Without patterns, all are kept. */
   readonly patterns: readonly string[]
   readonly command: ReadingCommand | undefined
@@ -44,7 +45,7 @@ const AFTER_NEWLINE = /(?<=\n)/
 /** Throws `usage.*` and `input.*`. Members that do not answer are part of the result. */
 export async function ensembleMetrics(options: MetricsOptions, signal: AbortSignal): Promise<EnsembleMetrics> {
   const { command, ids } = options
-  const foundTarget = await findTarget(options)
+  const foundTarget = options.live
   const access = await accessOf(foundTarget.target)
   const { name, overview } = await observeFound(foundTarget, { access, keeper: true, signal })
   const selectedMembers = selectMembers(overview.members, ids, name)

@@ -1,8 +1,9 @@
 /* Measures the time that requests spend in each stage between two samples of all members, and finds the bottleneck. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
-import { findTarget } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
-import { type LiveOptions, observeFound, targetName } from '../../ensemble/observe-target.ts'
+import { observeFound, targetName } from '../../ensemble/observe-target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { type ObservedMember, type ReportedState, reportedState, routeFailureOf } from '../../net/observe/model.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
@@ -24,12 +25,12 @@ export interface Pipeline extends EnsembleSample {
 }
 
 export async function measurePipeline(
-  options: LiveOptions & { readonly intervalMs: number },
+  foundTarget: FoundTarget,
+  intervalMs: number,
   signal: AbortSignal,
 ): Promise<Pipeline> {
-  const foundTarget = await findTarget(options)
   const firstSample = (await observeFound(foundTarget, { signal })).overview
-  await sleep(options.intervalMs, undefined, { signal })
+  await sleep(intervalMs, undefined, { signal })
   const secondSample = (await observeFound(foundTarget, { signal })).overview
 
   const earlierMembers = new Map(firstSample.members.map((member) => [memberKey(member), member]))

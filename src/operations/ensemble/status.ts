@@ -2,14 +2,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assessEnsemble } from '../../ensemble/assess.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import {
   type EnsembleSample,
   type MemberStatus,
   memberStatus,
   type VoterSummary,
 } from '../../ensemble/member-status.ts'
-import type { LiveOptions, ObservedTarget } from '../../ensemble/observe-target.ts'
+import type { ObservedTarget } from '../../ensemble/observe-target.ts'
 import { isStandalone, type Overview } from '../../ensemble/overview.ts'
 import type { QuorumView } from '../../ensemble/votes.ts'
 import { idOf, type ObserveOptions } from '../../net/observe/model.ts'
@@ -23,7 +23,8 @@ import { measureProgress } from '../health/progress.ts'
 import { RULES } from '../health/rules/index.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 
-export interface PollOptions extends LiveOptions {
+export interface PollOptions {
+  readonly live: FoundTarget
   /** The interval between the starts of two samples. A slower sample delays the next one. */
   readonly everyMs: number
   /** Stop after this many samples. */
@@ -39,14 +40,13 @@ const MEMBERSHIP_TTL_MS = 60_000
  * Throws `usage.*` and `input.*`.
  */
 export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): AsyncGenerator<ObservedTarget> {
-  const foundTarget = await findTarget(options)
   let cachedMembership: Pick<Overview, 'members' | 'membership'> | undefined
   let cachedAtMs = 0
   const request = { query: options.query, polling: true, keeper: true, signal }
   for (let samples = 1; ; samples++) {
     const startMs = performance.now()
     if (startMs - cachedAtMs > MEMBERSHIP_TTL_MS) cachedMembership = undefined
-    const sample = await assessEnsemble(foundTarget, { ...request, known: cachedMembership, testLogin: samples === 1 })
+    const sample = await assessEnsemble(options.live, { ...request, known: cachedMembership, testLogin: samples === 1 })
     const membershipSource = sample.overview.membership?.from ?? 'config-znode'
     if (membershipSource !== 'config-znode') {
       cachedMembership = undefined
@@ -71,8 +71,8 @@ export interface EnsembleStatus extends EnsembleSample, VoterSummary {
 }
 
 /** Throws `usage.*` and `input.*`; members that do not answer are part of the result. */
-export async function ensembleStatus(options: LiveOptions, signal: AbortSignal): Promise<EnsembleStatus> {
-  const observation = await assessEnsemble(await findTarget(options), { keeper: true, signal })
+export async function ensembleStatus(live: FoundTarget, signal: AbortSignal): Promise<EnsembleStatus> {
+  const observation = await assessEnsemble(live, { keeper: true, signal })
   const { members } = observation.overview
   const [data, recounted, progress] = await Promise.all([
     dataFacts(members, observation.target, signal),

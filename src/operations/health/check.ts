@@ -14,7 +14,7 @@
 
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { type MemberHealth, memberHealth, type VoterSummary } from '../../ensemble/member-status.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey } from '../../ensemble/overview.ts'
@@ -44,7 +44,8 @@ import { takeSample } from './sample.ts'
 import { ignoredState, missingDirectory, withStateLock, writeState } from './state-file.ts'
 import type { HealthView } from './view.ts'
 
-export interface CheckOptions extends LiveOptions, LimitFlags {
+export interface CheckOptions extends LimitFlags {
+  readonly live: FoundTarget
   readonly state: string | undefined
   /** Reads the state file without locking or writing it, and repeats the stored events whose effect lasts. */
   readonly readOnly?: boolean

@@ -1,7 +1,7 @@
 /* Turns the options of a health check into a run: its target, rules, thresholds and state files. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type FoundTarget, findTarget, type Target } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
 import type { Job } from '../../ensemble/state/state.ts'
 import { stateFileFor } from '../../ensemble/state/state-owner.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -28,7 +28,7 @@ export interface Run {
 
 /** Resolves the target, the rules and the state files, and waits for the splay. */
 export async function prepareRun(options: CheckOptions): Promise<Run> {
-  const found = await findTarget(options)
+  const found = options.live
   const { target } = found
   const repository = options.backup ?? target.backup
   if (repository === undefined && options.only.some((name) => name.endsWith('backup-age'))) {

@@ -1,13 +1,14 @@
 /* The connections and watches of a live ensemble's sessions, as far as its members expose them. */
+
 import type { Sessions } from '../../apps/application.ts'
 import type { Report } from '../../apps/report.ts'
-import type { LiveOptions } from '../../config/inventory/target.ts'
 import {
   type FromMember,
   flattenConnections,
   type QueryableEnsemble,
   queryEnsemble,
 } from '../../ensemble/clients/query-all.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { prefixChroot } from '../../ensemble/session.ts'
 import { readConnections } from '../../net/observe/connections.ts'
@@ -19,7 +20,7 @@ import { hostText } from '../../support/host-port.ts'
 const MAX_WATCHES = 100_000
 
 export interface ClientOptions {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   readonly heavy: boolean
   readonly signal: AbortSignal
 }

@@ -6,7 +6,7 @@ import { type Entries, findElections, findKind, type Kind, skipRuleFor } from '.
 import { shell } from '../../apps/quoting.ts'
 import { Report } from '../../apps/report.ts'
 import { type Survey, surveyTree } from '../../apps/survey.ts'
-import type { LiveOptions } from '../../config/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import type { TreeOptions } from '../../input/open.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
@@ -21,7 +21,7 @@ interface OfflineInput {
 }
 
 interface LiveInput {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   readonly context: LiveContext
   readonly sync: boolean
   readonly heavy: boolean

@@ -15,9 +15,10 @@ import { movePods } from '../../change/pods/supervisor.ts'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, loadMember } from '../../config/files/load.ts'
 import type { InventoryServer, ServerCommand } from '../../config/inventory/inventory.ts'
-import type { LiveOptions, Target } from '../../config/inventory/target.ts'
+import type { Target } from '../../config/inventory/target.ts'
 import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import { type HostNeeds, requiredPorts } from '../../ensemble/preflight/new-host.ts'
 import { securityFiles, servesClientTls } from '../../ensemble/preflight/start-files.ts'
@@ -48,7 +49,7 @@ export interface NewServer extends ServiceSite {
 
 /** The flags of --install. */
 export interface InstallOptions extends TaskContext {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   readonly waitMs: number | undefined
   readonly hold?: boolean | undefined
   /** A joiner may have another release than the members. */

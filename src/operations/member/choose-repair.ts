@@ -1,6 +1,7 @@
 /* Selects the planner for `data repair`. Those that need a live ensemble are loaded on first use. */
+
 import { guardLocalChange } from '../../change/files/unseen-server.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { withNotes } from '../../support/change.ts'
 import { forbidsStop } from '../../support/finding.ts'
 import { diagnose } from '../data/doctor/doctor.ts'
@@ -20,7 +21,7 @@ export interface RepairRequest {
   /** The server whose tree the remedy data.save-tree saves. */
   readonly save: () => SaveOptions
   /** The files to repair. It is not called for data.save-tree, which needs none. */
-  readonly subject: () => MemberSubject | LocalSubject
+  readonly subject: () => Promise<MemberSubject | LocalSubject>
   readonly prompt: SaveOptions['prompt']
 }
 
@@ -34,14 +35,14 @@ interface LocalSubject {
   /** The data directory or zoo.cfg. */
   readonly path: string | undefined
   /** The other members, if they are to be queried. */
-  readonly live: LiveOptions | undefined
+  readonly live: FoundTarget | undefined
   readonly options: Parameters<typeof diagnose>[0]
 }
 
 /** Throws `usage`, `input.*`, `refused.*` and `server.*`. */
 export async function chooseRepair(request: RepairRequest): Promise<JobChange> {
   if (request.choice.remedy === 'data.save-tree') return saveTree(request)
-  const subject = request.subject()
+  const subject = await request.subject()
   return 'member' in subject ? repairMember(subject, request) : repairLocal(subject, request)
 }
 
@@ -52,12 +53,12 @@ async function saveTree({ save }: RepairRequest): Promise<JobChange> {
 
 /** Asks for the password of the ensemble's login, and notes in the plan if that login was not used. */
 async function withLogin(
-  liveOptions: LiveOptions,
+  found: FoundTarget,
   { prompt }: RepairRequest,
-  plan: (live: LiveOptions) => Promise<JobChange>,
+  plan: (live: FoundTarget) => Promise<JobChange>,
 ): Promise<JobChange> {
   const { withEnteredPassword } = await import('../data/repair/login.ts')
-  const { live, notes = [] } = await withEnteredPassword(liveOptions, prompt)
+  const { live, notes = [] } = await withEnteredPassword(found, prompt)
   const change = await plan(live)
   return { ...change, plan: withNotes(change.plan, notes) }
 }
@@ -81,7 +82,7 @@ async function repairMember({ member, input, options }: MemberSubject, request: 
 async function repairLocal({ path, live, options }: LocalSubject, request: RepairRequest): Promise<JobChange> {
   const refused = await refusedWhileUnsaved(options)
   if (refused !== undefined) return request.choice.plan === SAVE_TREE_RANK ? saveTree(request) : refused
-  const plan = async (others?: LiveOptions): Promise<JobChange> => {
+  const plan = async (others?: FoundTarget): Promise<JobChange> => {
     const { change, typed } = await planRepair({ ...options, ...request.choice, live: others })
     return guardLocalChange({ ...change, typed }, path)
   }

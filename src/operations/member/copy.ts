@@ -1,6 +1,6 @@
 /* Opens and reads a local copy of a member's files. */
 
-import { selectorOf } from '../../config/inventory/target.ts'
+import { asLazy, type LazyTarget } from '../../config/inventory/target.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
@@ -10,14 +10,18 @@ import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
 import { type MemberTree, readMemberTree } from '../data/member-tree.ts'
 import type { MemberRequest, OpenedMember } from './rehearse.ts'
 
-type CopyRequest = Pick<MemberRequest, 'id' | 'live' | 'signal' | 'progress'> & { readonly onlyReads?: boolean }
+export interface CopyRequest extends Pick<MemberRequest, 'id' | 'signal' | 'progress'> {
+  /** Work on the files alone takes a lazy target, because it needs no client port and no credentials. */
+  readonly live: MemberRequest['live'] | LazyTarget
+  readonly onlyReads?: boolean
+}
 
 /** The files are fetched when they are read. Throws `usage`, `input.*`, `refused.*` and `server.*`. */
 export async function openCopy(
   { id, live, signal, progress, onlyReads }: CopyRequest,
   reuse?: RemoteCopy,
 ): Promise<OpenedMember> {
-  const selection = { ...selectorOf(live), ids: [id] }
+  const selection = { target: 'hosts' in live ? live : asLazy(live), ids: [id] }
   const options = {
     juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER,
     mayEvict: false,

@@ -5,7 +5,6 @@ import { basename, join } from 'node:path'
 import { listBundles } from '../../change/files/read-bundles.ts'
 import { isBundleId, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { fetchBundle } from '../../input/member/bundles.ts'
 import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
@@ -20,8 +19,8 @@ import { runningMembers } from '../data/repair/ensemble-proof.ts'
 import { planRepair, type RepairOptions } from '../data/repair/repair.ts'
 import { planSeed } from '../data/repair/seed.ts'
 import { listUndo, planUndo, type UndoListing } from '../data/repair/undo.ts'
-import { openCopy } from './copy.ts'
-import type { JobChange, MemberJob, MemberRequest, OpenedMember } from './rehearse.ts'
+import { type CopyRequest, openCopy } from './copy.ts'
+import type { JobChange, MemberJob, OpenedMember } from './rehearse.ts'
 
 export { changeOnPods } from './on-pods.ts'
 export { planOnMember } from './prepare.ts'
@@ -103,13 +102,14 @@ function prepareReplacedDisk({ host, location: { layout } }: OpenedMember, optio
 
 /** Adds the logs of the other members that can be read, which may have the records that this one has lost. */
 async function withPeers(options: RepairOptions, ownId: number): Promise<RepairOptions> {
-  const { live = {}, signal, progress } = options
+  const { live, signal, progress } = options
+  if (live === undefined) return options
   const logsOf = async (id: number): Promise<string | null> => {
     const { location } = await openCopy({ id, live, signal, progress })
     await location.remote.fetchAll()
     return existsSync(location.logs) ? location.logs : null
   }
-  const others = (await findTarget(live)).target.servers.filter(({ id }) => id !== ownId)
+  const others = live.target.servers.filter(({ id }) => id !== ownId)
   const logs = await Promise.all(others.map(({ id }) => logsOf(id).catch(nullOnFailure)))
   return { ...options, peers: [...options.peers, ...logs.filter((path) => path !== null)] }
 }
@@ -170,7 +170,7 @@ export function undoJob(args: readonly string[]): MemberJob {
   }
 }
 
-export async function listMemberUndo(request: MemberRequest): Promise<UndoListing> {
+export async function listMemberUndo(request: CopyRequest): Promise<UndoListing> {
   const { location, files } = await openCopy({ ...request, onlyReads: true })
   // An undo directory that cannot be read must not be reported as empty.
   const deniedPath =

@@ -1,6 +1,6 @@
 /* Observes the ensemble and opens the files of the member that a change selects. */
 import { existsSync } from 'node:fs'
-import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { withoutOutsiders } from '../../change/member/outsiders.ts'
 import { surveyOf } from '../../change/restart/member-survey.ts'
 import { observerOf } from '../../change/restart/observer.ts'
@@ -22,7 +22,7 @@ export async function observeForChange(
   request: MemberRequest,
 ): Promise<{ readonly copy: OpenedMember; readonly env: MemberEnv }> {
   const { id, live, accept, signal, progress } = request
-  const found = await findTargetToChange(live)
+  const found = await withWindowFinding(live)
   // The member is queried before its files are read, so that they must contain the zxid that it reports.
   const observer = withoutOutsiders(await observerOf(found, signal))
   const copy = await openCopy(request)

@@ -9,7 +9,7 @@ import { withRestarts } from '../../change/pods/blockers.ts'
 import { forgetEndedHold } from '../../change/pods/hold-record.ts'
 import { type MemberSet, memberSets, podsOf, podsText } from '../../change/pods/members.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
-import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { holdLines, podNamesOf } from '../../net/platform/pod-hold.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { type Change, type ChangeResult, type Check, type PlanResult, withNotes } from '../../support/change.ts'
@@ -24,7 +24,8 @@ type Result = PlanResult | ChangeResult
 const wasApplied = (result: Result): result is ChangeResult => 'outcome' in result
 
 export interface PodRequest extends TaskContext {
-  readonly live: LiveOptions
+  /** Undefined if the change can do without a client port, and the target has none. */
+  readonly live: FoundTarget | undefined
   /** Undefined selects all members. */
   readonly id?: number
   readonly hold?: boolean | undefined
@@ -51,10 +52,10 @@ export async function changeOnPods(
   planAndApply: Planner,
 ): Promise<Result> {
   const { id, hold, starts = true } = request
-  // Without --hold, failed lookups are ignored: the planner reports a wrong target itself, and may need no access to
-  // the StatefulSet. `nullOnFailure` returns null for an ordinary failure, and rethrows any other error.
+  // Without --hold, a failed lookup is ignored, because the planner may need no access to the StatefulSet.
+  // `nullOnFailure` returns null for an ordinary failure, and rethrows any other error.
   const ignoreUnlessHolding = (error: unknown) => (hold ? Promise.reject(error) : nullOnFailure(error))
-  const target = (await findTarget(request.live).catch(ignoreUnlessHolding))?.target
+  const target = request.live?.target
   const ids = target?.servers.map((server) => server.id).filter((serverId) => id === undefined || serverId === id) ?? []
   if (target === undefined || ids.length === 0) return planAndApply(dialog.change)
   await requireSameTarget(ensembleName(target))

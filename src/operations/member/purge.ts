@@ -7,15 +7,14 @@ import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { type Applied, makePlan, refusedPreview } from '../../support/change.ts'
 import { call } from '../../support/shell-words.ts'
 import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts'
-import { openCopy } from './copy.ts'
+import { type CopyRequest, openCopy } from './copy.ts'
 import { onMember } from './plan.ts'
-import type { MemberRequest } from './rehearse.ts'
 
 type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'hasDefaultRetention' | 'juteMaxbuffer'>
 
 /** Throws as `planPurge` and `openCopy` do. */
 export async function planMemberPurge(
-  request: MemberRequest,
+  request: CopyRequest,
   { keep, keepForMs, hasDefaultRetention, juteMaxbuffer }: Retention,
 ): Promise<PurgeChange> {
   const { signal, progress } = request

@@ -8,7 +8,7 @@ import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
 import { readMemberFiles } from '../../datadir/member-files.ts'
 import { reportedReleaseLine } from '../../datadir/resolve/releases.ts'
 import { resolveServer } from '../../datadir/resolve/server.ts'
-import type { LiveOptions, Target } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
 import type { MemberLocation } from '../../input/member/open.ts'
 import { type Change, emptyPlan, idleChange } from '../../support/change.ts'
 import type { TaskContext } from '../../support/progress.ts'
@@ -21,7 +21,7 @@ import { type Outlook, StartSimulator, startsCleanly } from './start-simulator.t
 
 export interface MemberRequest extends TaskContext {
   readonly id: number
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   /** False leaves the member stopped. */
   readonly starts: boolean
   /** The value of --hold. Undefined for a command without that flag. */

@@ -6,7 +6,6 @@
  */
 
 import { keeperRefusal, RESYNC_OTHERS } from '../../change/member/join-gates.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
 import {
   type Applied,
   idleChange,
@@ -48,7 +47,7 @@ export async function planResyncOthers(
 ): Promise<JobChange> {
   const resync = { userOptions, request }
   const { id: keeper, live, accept } = request
-  const { servers, flags } = (await findTarget(live)).target
+  const { servers, flags } = live.target
 
   const keeperStop = await previewStop(keeper, resync)
   const otherStops: PlannedStop[] = []

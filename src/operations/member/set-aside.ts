@@ -45,7 +45,7 @@ async function planEmptying(
   ]
   const loses = { ...LOSES_NOTHING, uncounted: `writes that only server ${id} has, until you import them` }
   const notes = [
-    `to review those writes afterwards, run: zkops znode import ${quoted(exportFile)}${targetFlags(live)} --dry-run`,
+    `to review those writes afterwards, run: zkops znode import ${quoted(exportFile)}${targetFlags(live.target.given)} --dry-run`,
   ]
   // The export happens in `beforePut`, so there is nothing to apply if the repair itself has no steps.
   const apply = plan.steps.length === 0 ? async () => NOTHING_APPLIED : change.apply

@@ -4,7 +4,6 @@ import { UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { inventoryChange, updatedInventory } from '../../change/install/inventory.ts'
 import type { ServerWork } from '../../change/install/servers.ts'
 import { onEach, siteName } from '../../change/install/site.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import type { Check } from '../../support/change.ts'
 import { nullOnFailure, rethrowIfUnexpected } from '../../support/errors.ts'
@@ -34,7 +33,7 @@ export async function abortJoining(
   // If the membership is unknown, a joiner counts as a member once a request may have added it, and is left running.
   const isMember = ({ id }: { readonly id: number }): boolean =>
     seen?.access.committed?.membership.servers.has(id) ?? hasRequested
-  const { target } = await findTarget(options.live)
+  const { target } = options.live
   const work = serverWork(updatedInventory(target, { servers }).target, { ...options, waitMs })
   await inventoryChange(target, { servers: servers.filter(isMember) }).apply()
   return onEach(

@@ -4,7 +4,7 @@
  */
 
 import { inventoryFile } from '../../change/install/inventory.ts'
-import { type LiveOptions, type Target, targetFlags } from '../../config/inventory/target.ts'
+import { type Target, targetFlags } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { entersContainer } from '../../ensemble/command-routes.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -16,7 +16,6 @@ const BARE_ID = /^(?:server\.)?(\d+)$/
 
 export interface Addition {
   readonly target: Target
-  readonly live: LiveOptions
   /** The members, with the hosts of their entries. */
   readonly members: readonly { readonly id: number | null; readonly host: string }[]
   /** The arguments of `reconfig add`. */
@@ -56,20 +55,20 @@ export function additionSteps(addition: Addition): readonly string[] {
 }
 
 /** The step that gives zkops root on the hosts, and the flags that select the ensemble after it. */
-function rootAccessOf({ target, live, members, hasRoot }: Addition): {
+function rootAccessOf({ target, members, hasRoot }: Addition): {
   readonly step?: string
   readonly flags: string
 } {
-  const { source, selector } = target
+  const { source, selector, given } = target
   if (hasRoot) return { flags: target.flags }
   if (source.kind === 'host' && source.address.scheme === 'ssh') {
-    return { flags: targetFlags({ ...live, ...selector, sudo: true }) }
+    return { flags: targetFlags({ ...given, ...selector, sudo: true }) }
   }
   // `other` is neither a loopback nor a wildcard host. `additionSteps` has checked that there is one.
   const host = members.find((member) => hostKind(member.host) === 'other')!.host
   // An address in the environment would take precedence over the new inventory, unless the ensemble is named.
   const entry = { inventory: selector.inventory, ensemble: selector.ensemble ?? (selector.connect && 'main') }
-  const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername, authUser, authScheme, passwordFile } = live
+  const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername, authUser, authScheme, passwordFile } = given
   const initFlags = targetFlags({ ...entry, jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername })
   return {
     step: `Give zkops access to the hosts: zkops init ${quoted(`ssh://${host}`)} --sudo${initFlags}`,

@@ -7,10 +7,10 @@
  */
 
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
-import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../ensemble/member-command.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { isReplaced } from '../../net/observe/model.ts'
@@ -35,7 +35,7 @@ import { stopsOf } from './stop-plan.ts'
 import type { DesiredChange } from './wanted.ts'
 
 export interface ReconfigOptions {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   readonly request: Request
   readonly accept: readonly Acceptable[]
   readonly strict: boolean
@@ -110,14 +110,14 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
 /** What the operator still has to do before `reconfig add` can succeed. Empty for other requests. */
 async function missingSteps(
   seen: EnsembleObservation,
-  { request, live }: ReconfigOptions,
+  { request }: ReconfigOptions,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const lacksReconfig = seen.overview.members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
   const addsServers = request.kind === 'add' && request.specs.length === 0 && request.servers.length > 0
   if (!addsServers || lacksReconfig) return []
   const { missingForAddition } = await import('./missing.ts')
-  return missingForAddition(seen, request.servers, live, signal)
+  return missingForAddition(seen, request.servers, signal)
 }
 
 const withSteps = (prepared: PreparedReconfig, next: readonly string[]): PreparedReconfig =>
@@ -164,10 +164,10 @@ export async function workOf(
 }
 
 export async function observeForChange(
-  live: LiveOptions,
+  live: FoundTarget,
   { prompt, signal }: LiveContext,
 ): Promise<EnsembleObservation> {
-  const found = await findTargetToChange(live)
+  const found = await withWindowFinding(live)
   return observeReconfig(found, await sessionsFor(found.target, prompt, signal), signal)
 }
 

@@ -1,6 +1,5 @@
 /* Finds out what `reconfig add` still lacks: access to the hosts, reconfigEnabled, or a login with write access. */
 
-import type { LiveOptions } from '../../config/inventory/target.ts'
 import { configDirectoryCommand } from '../../ensemble/preflight/config-directory.ts'
 import { locateMember } from '../../ensemble/survey/locate.ts'
 import { nullOnFailure } from '../../support/errors.ts'
@@ -14,7 +13,6 @@ const SUPER_DIGEST_SETTING = /^[^#\n]*\.superDigest\s*=/m
 export async function missingForAddition(
   seen: EnsembleObservation,
   servers: readonly string[],
-  live: LiveOptions,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { target, overview, access } = seen
@@ -29,7 +27,6 @@ export async function missingForAddition(
   const hasLocalMember = target.servers.some(({ exec }) => exec === null || LOCAL_SHELL.test(exec))
   return additionSteps({
     target,
-    live,
     members: target.servers.length > 0 ? target.servers : overview.members.map(({ address }) => address),
     servers,
     isEnabled,

@@ -10,8 +10,8 @@
 
 import { peerAddress } from '../../config/ensemble.ts'
 import { accessOf } from '../../ensemble/access.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
-import { type LiveOptions, observeFound } from '../../ensemble/observe-target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
+import { observeFound } from '../../ensemble/observe-target.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { idOf, isSynced, type MemberState, type ObservedMember } from '../../net/observe/model.ts'
 import { listGroups } from '../../net/observe/server-lists.ts'
@@ -61,8 +61,7 @@ export interface ReconfigShowResult {
 }
 
 /** Throws the errors of `findTarget` and `observeFound`. */
-export async function showReconfig(options: LiveOptions, signal: AbortSignal): Promise<ReconfigShowResult> {
-  const found = await findTarget(options)
+export async function showReconfig(found: FoundTarget, signal: AbortSignal): Promise<ReconfigShowResult> {
   const { target } = found
   const access = await accessOf(target)
   const poll = async () => {

@@ -4,7 +4,7 @@
  */
 
 import { LOCK_PARENT } from '../../change/ensemble/lock-znode.ts'
-import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { epochOf } from '../../formats/zxid.ts'
@@ -28,11 +28,10 @@ import { type MemberDirectory, readMemberDirectories } from './member-directorie
  */
 export async function checkEnsemble(
   directory: string | undefined,
-  live: LiveOptions,
+  found: FoundTarget,
   { prompt, signal }: LiveContext,
 ): Promise<VerifyRecovery> {
   const generated = directory === undefined ? [] : await readMemberDirectories(directory)
-  const found = await findTarget(live)
   const seen = await observeReconfig(found, await sessionsFor(found.target, prompt, signal), signal)
   const committed = seen.access.committed ?? generatedMembership(generated)
   const { target, sessions, overview } = seen
@@ -40,7 +39,7 @@ export async function checkEnsemble(
   const context = { target, sessions, addresses: memberAddresses, removed: [], down: new Set<number>(), signal }
   const verified = await verifyReconfig(committed, context)
   await sessions.with((session) => removeParent(session, canaryParent(overview.members, LOCK_PARENT)))
-  const divergence = await findDivergence(live, signal)
+  const divergence = await findDivergence(found, signal)
   return {
     verified: [
       checkOnlyNewMembers(seen.access.committed, generated),

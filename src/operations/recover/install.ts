@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path'
-import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { inventoryChange, requireInventory, updatedInventory } from '../../change/install/inventory.ts'
 import { type Job, jobChange, type Phase, phase } from '../../change/install/job.ts'
 import type { ServerWork } from '../../change/install/servers.ts'
@@ -40,7 +40,7 @@ export async function planInstalledRecovery(
   request: RecoverRequest,
   install: InstallOptions,
 ): Promise<PlannedRecovery> {
-  const { target } = await findTargetToChange(install.live)
+  const { target } = await withWindowFinding(install.live)
   requireInventory(target)
   const listing = listingOf(target)!
   // The key identifies the request in the journal, so that repeating the command continues it.

@@ -21,7 +21,6 @@ import { epochTextFiles } from '../../datadir/write/member-texts.ts'
 import { plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
 import { withMembership } from '../../datadir/write/stored-membership.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
 import { resolveAllServerDirectories } from '../../input/directories.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import { type Change, type Check, emptyPlan, refusedChange, throwIfRefused, withNotes } from '../../support/change.ts'
@@ -58,8 +57,7 @@ export async function prepareRecovery(
   install: InstallOptions | undefined,
 ): Promise<PlannedRecovery & { readonly typed: string }> {
   const { members, output = '' } = request
-  const selection = install?.live ?? members
-  const target = selection === undefined ? undefined : (await findTarget(selection)).target
+  const target = (install?.live ?? (await members?.target.live()))?.target
   if (install === undefined) return { ...(await planRecover({ ...request, output }, target)), typed: output }
   const { planInstalledRecovery } = await import('./install.ts')
   return { ...(await planInstalledRecovery(request, install)), typed: target!.ensemble! }

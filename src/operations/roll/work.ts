@@ -5,7 +5,7 @@ import type { Phase } from '../../change/install/job.ts'
 import type { RestartEnv, RestartWork } from '../../change/restart/commands.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import type { Release } from '../../config/release.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Applied, Check, Plan, PlanBase, Refusal } from '../../support/change.ts'
@@ -14,7 +14,7 @@ import type { Count, NonNegative } from '../../support/json-types.ts'
 import type { Stage } from './tls-stages.ts'
 
 export interface RollOptions {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   /** The ids to restart, or undefined for all members. */
   readonly servers: readonly number[] | undefined
   /** A local shell command that restarts a member. */

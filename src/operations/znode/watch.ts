@@ -5,7 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RECOVERY_TIMEOUTS } from '../../change/znodes/recovering-session.ts'
-import { type LiveContext, type LiveOptions, type LiveSession, withLiveSession } from '../../ensemble/session.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
+import { type LiveContext, type LiveSession, withLiveSession } from '../../ensemble/session.ts'
 import { isTransient } from '../../net/client/errors.ts'
 import { Outage } from '../../net/client/outage.ts'
 import type { ConnectionEvent, WatchEvent, ZnodeStat } from '../../net/client/session.ts'
@@ -46,7 +47,7 @@ const RETRY_MS = 500
  * Runs until the signal fires. If disconnected for the session timeout, it opens a new session, because servers with
  * older data reject the old one. Throws the errors of `withLiveSession` if that fails throughout the recovery period.
  */
-export async function watchZnode(options: LiveOptions, context: LiveContext, watch: WatchOptions): Promise<void> {
+export async function watchZnode(found: FoundTarget, context: LiveContext, watch: WatchOptions): Promise<void> {
   checkPath(watch.path)
   const { signal } = context
   const watcher = new ReconnectingWatch(watch, signal)
@@ -59,7 +60,7 @@ export async function watchZnode(options: LiveOptions, context: LiveContext, wat
 
   while (!signal.aborted) {
     try {
-      return await withLiveSession(options, sessionContext, (live, { connect }) => watcher.follow(live, connect))
+      return await withLiveSession(found, sessionContext, (live, { connect }) => watcher.follow(live, connect))
     } catch (error) {
       if (!watcher.hasStarted || !isTransient(error) || signal.aborted) throw error
       await watcher.awaitRetry(error)

@@ -1,7 +1,8 @@
 /* The TreeSource of a live server. Reads are not atomic, so concurrent changes may or may not be visible. */
 
 import { withConnection } from '../../change/znodes/connection.ts'
-import type { LiveContext, LiveOptions, LiveSession } from '../../ensemble/session.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
+import type { LiveContext, LiveSession } from '../../ensemble/session.ts'
 import type { ZnodeStat } from '../../net/client/session.ts'
 import type { Finding } from '../../support/finding.ts'
 import { limitHeapGrowth, limitOldSpaceGrowth } from '../../support/heap-growth.ts'
@@ -45,13 +46,13 @@ export interface LiveTreeOptions {
 
 /** Runs `work` on the tree of a new session. Throws `usage` for an invalid path, and the errors of withLiveSession. */
 export async function withLiveTree<T>(
-  options: LiveOptions,
+  found: FoundTarget,
   context: LiveContext,
   { path, sync, progress = noProgress, rate }: LiveTreeOptions,
   work: (source: TreeSource) => Promise<T>,
 ): Promise<T> {
   checkPath(path)
-  return withConnection(options, { ...context, readOnly: true, sync }, async (connection) => {
+  return withConnection(found, { ...context, readOnly: true, sync }, async (connection) => {
     if (sync && connection.isStale()) throw cannotSync()
     const limiter = rateLimiter(rate, context.signal)
     return work(liveTree({ ...connection, session: treeReads(connection) }, progress, limiter))

@@ -35,6 +35,7 @@ import { stateFileOf } from '../../../src/ensemble/state/state.ts'
 import { forgetEnsemble } from '../../../src/operations/sandbox/forget.ts'
 import { LOSES_NOTHING, makePlan } from '../../../src/support/change.ts'
 import { ROOT } from '../../helpers/cli/run.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 useTestClock()
@@ -144,7 +145,7 @@ test.each([
     ...expected,
   })
   expect(await unfinishedJournals({ ensemble: 'other', members: [] })).toEqual([])
-  const status = await changesOf('roll', { live: { connect: MEMBERS.join() }, all: false })
+  const status = await changesOf('roll', { live: await findTarget({ connect: MEMBERS.join() }), all: false })
   expect([isUnfinished(status), status.findings]).toMatchObject([true, [{ code: 'journal.unreadable', ...expected }]])
 })
 

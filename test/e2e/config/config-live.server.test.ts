@@ -5,6 +5,7 @@ import { loadMember } from '../../../src/config/files/load.ts'
 import { releaseOf } from '../../../src/config/release.ts'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { lintConfigs } from '../../../src/operations/config/lint.ts'
+import { lazyTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -28,7 +29,7 @@ describe.each(releases)('a server of %s', (version) => {
         const options = { paths: [file], zookeeper: version, checkFiles: false, resolve: false, detect: false, signal }
         expect(await lintConfigs(options)).toMatchObject({ accepted: true, serverError: null })
         const release = releaseOf(version)!
-        const live = { options: { connect: ensemble.connect }, timeoutMs: 10_000 }
+        const live = { target: lazyTarget({ connect: ensemble.connect, timeoutMs: 10_000 }), timeoutMs: 10_000 }
         expect((await lintConfigs({ ...options, zookeeper: undefined, live })).zookeeper).toBe(release.line)
         const values = effectiveValues(loadMember(file).member, release)
         const ours = (key: string) => values.findLast((value) => value.key === key && value.used)?.value

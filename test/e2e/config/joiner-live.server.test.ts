@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { type JoinerOptions, planJoiner } from '../../../src/operations/config/joiner/joiner.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { createJoiners } from '../../helpers/commands/config-joiner.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
@@ -81,7 +82,7 @@ test('running members are authoritative for shared settings and membership', asy
         ids: [4],
         servers: ['127.0.0.4:2888:3888;2181'],
         from: file,
-        live: { connect: ensemble.connect },
+        live: await findTarget({ connect: ensemble.connect }),
       }
       const places = {
         confDir: '/c',

@@ -1,4 +1,5 @@
 /* What health check and diagnose say about client ports, lost data and a lost quorum, on real servers. */
+
 import { once } from 'node:events'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,6 +11,7 @@ import { type CheckOptions, checkHealth, type HealthResult } from '../../../src/
 import type { Finding } from '../../../src/support/finding.ts'
 import { createCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
 import { zkops } from '../../helpers/cli/run.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { fakeMember } from '../../helpers/mocks/fake-member.ts'
 import { type EnsembleOptions, startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -42,10 +44,14 @@ function inventoryOf(
   return file
 }
 
-function check(inventory: string, options: Partial<CheckOptions> = {}): Promise<HealthResult> {
+async function check(
+  inventory: string,
+  { timeoutMs = 20_000, ...options }: Partial<CheckOptions> & { timeoutMs?: number } = {},
+): Promise<HealthResult> {
   const rules = { only: PORT_RULES, skip: [], warn: [], critical: [] }
-  const run = { state: `${inventory}.state`, splayMs: 0, timeoutMs: 20_000, signal: new AbortController().signal }
-  return checkHealth({ inventory, server: undefined, local: undefined, ...rules, ...run, ...options })
+  const run = { state: `${inventory}.state`, splayMs: 0, signal: new AbortController().signal }
+  const live = await findTarget({ inventory, timeoutMs })
+  return checkHealth({ live, server: undefined, local: undefined, ...rules, ...run, ...options })
 }
 
 async function diagnose(inventory: string, ...args: readonly string[]): Promise<readonly string[]> {

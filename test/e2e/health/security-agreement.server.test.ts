@@ -1,10 +1,11 @@
 /* Every command gives the same answer about a certificate or a login, and a real member confirms it. */
+
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { loggedCause } from '../../../src/operations/diagnose/collect/since-restart.ts'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startDeployment } from '../../helpers/servers/deployment.ts'

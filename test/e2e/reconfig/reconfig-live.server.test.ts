@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { lostWrites, reportDowntime, startWriter, type Writer } from '../../helpers/clients/writer.ts'
 import { createReconfigRunner, type ReconfigRunner } from '../../helpers/commands/reconfig.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
@@ -110,7 +111,7 @@ describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0']))
 
     test.runIf(FULL)('a leader is removed when that is accepted', async () => {
       const id = await user.leader()
-      const like = { from: undefined, live: { connect: ensemble.connect } }
+      const like = { from: undefined, live: await findTarget({ connect: ensemble.connect }) }
       const joiner = await user.joiner(6, 'participant', like)
       await joiner.reach('follower')
       await user.done('add', joiner.line)

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { prepareReconfig } from '../../../src/operations/reconfig/change.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { lostWrites, reportDowntime, startWriter } from '../../helpers/clients/writer.ts'
 import { createReconfigRunner, type ReconfigRunner } from '../../helpers/commands/reconfig.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
@@ -112,7 +113,7 @@ test.runIf(FULL)('saved plans, and membership changes between saving and applyin
   vi.stubEnv('ZKOPS_PASSWORD', user.env.ZKOPS_PASSWORD)
   const prepared = await prepareReconfig(
     {
-      live: { connect: ensemble.connect, authUser: 'super' },
+      live: await findTarget({ connect: ensemble.connect, authUser: 'super' }),
       request: { kind: 'remove', ids: ['4'] },
       accept: [],
       strict: false,

@@ -1,4 +1,5 @@
 /* Rolls of a standalone server, and of the only voter. */
+
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
@@ -8,6 +9,7 @@ import { locate } from '../../../src/sandbox/locate.ts'
 import { resolveRelease } from '../../../src/sandbox/releases.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { lostWrites, startWriter } from '../../helpers/clients/writer.ts'
 import { execute, passed } from '../../helpers/commands/deployment-change.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
@@ -113,7 +115,7 @@ full('files that vanish after the plan refuse the restart, and a membership chan
     properties: { ...VOTER.properties, reconfigEnabled: true, skipACL: 'yes' },
   })
   const { host, ports, dataDir } = deployment.member(1)
-  const live = { inventory: deployment.writeInventory() }
+  const live = await findTarget({ inventory: deployment.writeInventory() })
   const options = { live, accept: ['downtime'], servers: undefined, exec: undefined, settleMs: 0, waitMs: undefined }
   const change = await prepareRoll(options, { progress: noProgress, signal: new AbortController().signal }, restartKind)
   expect(change.refused).toBeNull()

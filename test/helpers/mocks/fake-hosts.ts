@@ -1,4 +1,5 @@
 /* Three fake members with real files, and a kubectl whose pod `prod-N` sees the files of server N + 1. */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +10,7 @@ import { configRequest } from '../../../src/operations/roll/config-request.ts'
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
 import type { RollKindOf, RollOptions } from '../../../src/operations/roll/work.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { findTarget } from '../cli/target.ts'
 import { FakeEnsemble } from './fake-ensemble.ts'
 
 export const setting = (...set: string[]): RollKindOf => configKind(configRequest({ path: undefined, set }), () => {})
@@ -42,9 +44,9 @@ export async function fakeHosts(versions?: readonly string[]) {
     path,
     text: (id: number) => readFileSync(path(id), 'utf8'),
     /** Plans a roll with these additional inventory fields. */
-    plan(kind: RollKindOf, fields: object = {}, options: Partial<RollOptions> = {}) {
+    async plan(kind: RollKindOf, fields: object = {}, options: Partial<RollOptions> = {}) {
       writeFileSync(ensemble.inventory, stringify({ ensembles: { prod: { ...prod, ...fields } } }))
-      const live = { inventory: ensemble.inventory }
+      const live = await findTarget({ inventory: ensemble.inventory })
       const context = { progress: noProgress, signal: new AbortController().signal }
       return prepareRoll(
         { live, servers: undefined, exec: undefined, settleMs: 0, waitMs: 1500, ...options },

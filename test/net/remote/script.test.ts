@@ -2,11 +2,11 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { expect, test } from 'vitest'
-import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { surveyScript } from '../../../src/ensemble/survey/survey.ts'
 import { FrameReader } from '../../../src/net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../../src/net/remote/script.ts'
 import { scriptTimeoutMs } from '../../../src/net/remote/time-limit.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const LONG = `: ${'padding '.repeat(1000)}\n`

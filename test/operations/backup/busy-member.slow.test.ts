@@ -15,7 +15,7 @@ import { Disk } from '../../helpers/models/backup/volume.ts'
 const { signal } = new AbortController()
 
 const create = (repo: string, directory: string, progress = noProgress) =>
-  createBackup({ repository: { repo }, directory, logDir: directory, live: {}, signal, progress })
+  createBackup({ repository: { repo }, directory, logDir: directory, signal, progress })
 
 const catalogOf = (repo: string) => withRepository({ repo }, {}, (repository) => new Catalog(repository).refresh())
 

@@ -54,7 +54,7 @@ test('of two unrelated servers that start together, one is refused', async () =>
   const [one, other] = [writes(0, 1, 5), writes(0, 1, 7, 1_700_000_000_000)]
   const members = [one, other].map((txns, i) => writeMember(join(root, `m${i}`), { logs: [txns] }))
   const signal = new AbortController().signal
-  const options = { repository: { repo }, signal, progress: noProgress, live: {} }
+  const options = { repository: { repo }, signal, progress: noProgress }
   const results = await Promise.allSettled(members.map((directory) => createBackup({ ...options, directory })))
   expect(results.flatMap((result) => result.reason?.code ?? [])).toEqual(['refused.foreign-data'])
   expect(await restored(repo)).toEqual(namesOf(results[0].status === 'fulfilled' ? one : other))

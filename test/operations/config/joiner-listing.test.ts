@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
 import { completeJoiner, withMembersPorts } from '../../../src/config/joiner/addresses.ts'
-import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { listingOf } from '../../../src/operations/config/joiner/listing.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'zkops-listing-'))
 afterAll(() => rmSync(directory, { recursive: true }))

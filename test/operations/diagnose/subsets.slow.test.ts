@@ -2,15 +2,16 @@
  * A specific cause survives more evidence. The logs, the answers of the members and the bundles are recordings of real
  * hosts (scripts/incidents/live.ts). The health check runs on the replayed answers.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { extract } from 'tar'
 import { expect, test, vi } from 'vitest'
-import type { DiagnoseOptions } from '../../../src/operations/diagnose/diagnose.ts'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { diagnoseFiles, diagnosePaths } from '../../helpers/fixtures/server-logs.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
@@ -48,7 +49,7 @@ async function diagnose(name: string, ids: readonly number[], source: Diagnosis[
   const files = Object.fromEntries(ids.map((id) => [`zk${id}.log`, members[id - 1]!.log]))
   if (source === 'logs') return diagnoseFiles(files)
   using _ = await replay(members, source === 'AdminServer' ? [2181, 8080] : [2181])
-  const live = { connect: 'zk1:2181,zk2:2181,zk3:2181', timeoutMs: 60_000 } as DiagnoseOptions['live']
+  const live = await findTarget({ connect: 'zk1:2181,zk2:2181,zk3:2181', timeoutMs: 60_000 })
   const result = await diagnoseFiles(files, { live })
   expect(result.present!.hasQuorum, 'the health check got the answers').not.toBeNull()
   return result

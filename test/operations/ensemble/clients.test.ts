@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ensembleConnections } from '../../../src/operations/ensemble/clients/connections.ts'
 import { ensembleSessions, type SessionsOptions } from '../../../src/operations/ensemble/clients/sessions.ts'
 import { ensembleWatches } from '../../../src/operations/ensemble/clients/watches.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { type FakeMember, fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 /* What real members do rarely: fakes that answer with the words of real servers. */
@@ -35,9 +36,10 @@ afterAll(async () => {
 })
 
 const { signal } = new AbortController()
-const sessions = (more: Partial<SessionsOptions> = {}) =>
+const live = () => findTarget({ connect, timeoutMs: 5000 })
+const sessions = async (more: Partial<SessionsOptions> = {}) =>
   ensembleSessions(
-    { connect, timeoutMs: 5000, heavy: true, path: undefined, session: undefined, client: undefined, top: 20, ...more },
+    { live: await live(), heavy: true, path: undefined, session: undefined, client: undefined, top: 20, ...more },
     { prompt: async () => '', signal },
   )
 const codesOf = ({ findings }: { findings: readonly { code: string; member?: string }[] }) =>
@@ -144,7 +146,7 @@ test('reports clients near and above the limit of a member', async () => {
   words[0] = { cons: cons(...of('10.0.0.1', 7), ...of('10.0.0.2', 8)) }
   words[1] = { cons: cons(...of('10.0.0.1', 7)) }
   words[2] = { cons: cons(...of('10.0.0.3', 10)) }
-  const result = await ensembleConnections({ connect, timeoutMs: 5000, top: 2 }, signal)
+  const result = await ensembleConnections({ live: await live(), top: 2 }, signal)
   expect(result).toMatchObject({ connections: 32, clientCount: 3, omittedClients: 1 })
   expect(result.clients).toMatchObject([
     {
@@ -170,7 +172,7 @@ test('reports a herd on a lock, but not many watches on another znode', async ()
   }
   words[1] = { wchs: 'nonsense', wchp: '\n' }
   words[2] = { wchs: '0 connections watching 0 paths\nTotal watches:0\n', wchp: '\n' }
-  const result = await ensembleWatches({ connect, timeoutMs: 5000, heavy: true, path: undefined, top: 20 }, signal)
+  const result = await ensembleWatches({ live: await live(), heavy: true, path: undefined, top: 20 }, signal)
   expect(result.members).toMatchObject([
     { all: 30, data: 22, children: 8, sessions: 11, paths: 2, fanOut: null },
     { all: null, data: null, children: null },
@@ -186,6 +188,6 @@ test('reports a herd on a lock, but not many watches on another znode', async ()
     { id: 1n, watches: 2, client: '10.0.0.1:1000', member: '1' },
     ...Array(10).fill({ client: null }),
   ])
-  const light = await ensembleWatches({ connect, timeoutMs: 5000, heavy: false, path: undefined, top: 20 }, signal)
+  const light = await ensembleWatches({ live: await live(), heavy: false, path: undefined, top: 20 }, signal)
   expect(codesOf(light)).toEqual(['clients.not-told 2'])
 })

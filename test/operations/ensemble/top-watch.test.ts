@@ -4,12 +4,17 @@ import { watchStatus } from '../../../src/operations/ensemble/status.ts'
 import type { TopSample } from '../../../src/operations/ensemble/top/sample.ts'
 import { type TopOptions, watchTop } from '../../../src/operations/ensemble/top/watch.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { type FakeMember, fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 const connectOf = (...members: readonly FakeMember[]) => members.map(({ port }) => `127.0.0.1:${port}`).join(',')
 
-function options(connect: string, more: Partial<TopOptions> = {}): TopOptions {
-  return { connect, timeoutMs: 1500, everyMs: 200, maxConnections: 1000, wantsClients: () => true, ...more }
+async function options(
+  connect: string,
+  { timeoutMs = 1500, ...more }: Partial<TopOptions> & { timeoutMs?: number } = {},
+): Promise<TopOptions> {
+  const live = await findTarget({ connect, timeoutMs })
+  return { live, everyMs: 200, maxConnections: 1000, wantsClients: () => true, ...more }
 }
 
 async function looks(given: TopOptions): Promise<readonly TopSample[]> {
@@ -30,7 +35,7 @@ test('a hung member keeps its row while the others are updated', { tags: ['slow'
   await using two = await follower()
   await using hung = await fakeMember({ kind: 'silent' })
   // The timeout exceeds that of the test, so no sample may wait for the member that hangs.
-  const seen = await looks(options(connectOf(one, two, hung), { count: 3, everyMs: 1000, timeoutMs: 600_000 }))
+  const seen = await looks(await options(connectOf(one, two, hung), { count: 3, everyMs: 1000, timeoutMs: 600_000 }))
   for (const look of seen) await expectValid('ensemble-top', look)
   const states = seen.at(-1)!.members.map(({ id, state }) => `${id}:${state}`)
   expect(states).toEqual(['1:leading', '2:following', 'null:down'])
@@ -49,7 +54,7 @@ test('a hung member keeps its row while the others are updated', { tags: ['slow'
 test('the first sample waits for a member that responds more slowly than the interval', async () => {
   const words = fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' })
   await using distant = await fakeMember({ kind: 'words', words, hold: () => sleep(20) })
-  const [first] = await looks(options(connectOf(distant), { count: 1, everyMs: 10 }))
+  const [first] = await looks(await options(connectOf(distant), { count: 1, everyMs: 10 }))
   expect(first!.members.map(({ state }) => state)).toEqual(['standalone'])
 })
 
@@ -61,7 +66,7 @@ test('a member that starts to hang keeps its last data, with its age, until the 
   let two: FakeMember | undefined = await follower()
   const { port } = two
   const seen: TopSample[] = []
-  const given = options(`${connectOf(one)},127.0.0.1:${port}`, { count: 14, everyMs: 150, timeoutMs: 900 })
+  const given = await options(`${connectOf(one)},127.0.0.1:${port}`, { count: 14, everyMs: 150, timeoutMs: 900 })
   for await (const { sample } of watchTop(given, new AbortController().signal)) {
     seen.push(sample)
     if (seen.length !== 2) continue
@@ -79,9 +84,9 @@ test('a member that starts to hang keeps its last data, with its age, until the 
 
 test('connections are listed only on request, and not for members that have many', async () => {
   await using one = await leader()
-  const [many] = await looks(options(connectOf(one), { count: 1, maxConnections: 0 }))
+  const [many] = await looks(await options(connectOf(one), { count: 1, maxConnections: 0 }))
   expect([many!.clients, many!.clientsMissing]).toEqual([[], [{ member: '1', why: 'too-many' }]])
-  const [none] = await looks(options(connectOf(one), { count: 1, wantsClients: () => false }))
+  const [none] = await looks(await options(connectOf(one), { count: 1, wantsClients: () => false }))
   expect([none!.clients, none!.clientsMissing]).toEqual([null, []])
 })
 
@@ -89,8 +94,9 @@ test('status is polled until the consumer stops', async () => {
   await using one = await leader()
   const over = new AbortController()
   let seen = 0
+  const live = await findTarget({ connect: connectOf(one), timeoutMs: 5000 })
   const watching = async () => {
-    for await (const status of watchStatus({ connect: connectOf(one), timeoutMs: 5000, everyMs: 100 }, over.signal)) {
+    for await (const status of watchStatus({ live, everyMs: 100 }, over.signal)) {
       expect(status.members[0]?.state).toBe('leading')
       if (++seen === 3) over.abort()
     }

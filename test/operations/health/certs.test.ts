@@ -96,7 +96,7 @@ const quorumStores = (key: string, trust: string) => [
 ]
 
 async function look(files: readonly string[], now = Date.now()) {
-  const options = { files, quorumTls: false, warnMs: DAY, criticalMs: DAY / 2, signal }
+  const options = { live: null, credentials: {}, files, quorumTls: false, warnMs: DAY, criticalMs: DAY / 2, signal }
   const result = await checkCertificates(options, now)
   await expectValid('health-certs', result)
   expect(JSON.stringify(result)).not.toContain('secret')

@@ -3,11 +3,12 @@ import { type AddressInfo, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { findTarget, type Target } from '../../../src/ensemble/inventory/target.ts'
+import type { Target } from '../../../src/config/inventory/target.ts'
 import type { Overview } from '../../../src/ensemble/overview.ts'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
 import { collectDetails } from '../../../src/operations/health/details.ts'
 import { chosenRules } from '../../../src/operations/health/limits.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-look-'))
 const servers: Server[] = []

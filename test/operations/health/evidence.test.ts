@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
-import { observeTarget } from '../../../src/ensemble/observe-target.ts'
+import { observeFound } from '../../../src/ensemble/observe-target.ts'
 import { remedyText } from '../../../src/ensemble/remedies.ts'
 import { startMaintenance } from '../../../src/ensemble/state/silence.ts'
 import { readTlsFiles } from '../../../src/ensemble/tls-files.ts'
@@ -19,6 +19,7 @@ import { RULES } from '../../../src/operations/health/rules/index.ts'
 import { healthNagios } from '../../../src/render/health/nagios.ts'
 import { createCertificates } from '../../helpers/certificates/client-tls.ts'
 import { run } from '../../helpers/cli/run.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-evidence-'))
@@ -51,11 +52,11 @@ async function start(
   return addresses
 }
 
-function check(connect: string | undefined, more: Partial<CheckOptions> = {}): Promise<HealthResult> {
+async function check(connect: string | undefined, more: Partial<CheckOptions> = {}): Promise<HealthResult> {
   const lists = { warn: [], critical: [], only: [], skip: [] }
   return checkHealth({
     ...lists,
-    connect,
+    live: await findTarget({ connect }),
     state: undefined,
     server: undefined,
     local: false,
@@ -79,7 +80,7 @@ test.each([
     synced > 0,
   ])
   // The observation that safety checks use makes no such inference.
-  const { overview } = await observeTarget({ connect }, signal)
+  const { overview } = await observeFound(await findTarget({ connect }), { signal })
   expect(overview.members.filter((member) => stateOf(member) === 'down')).toHaveLength(closed.length)
 })
 
@@ -119,7 +120,13 @@ test('a shared window applies to a check that names another member', async () =>
   onTestFinished(() => void vi.unstubAllEnvs())
   const [first, second] = await start(undefined, [3])
   expect((await check(first)).status).toBe('critical')
-  await startMaintenance({ connect: second, state: undefined, shared: true, forMs: 600_000, why: 'new disk' })
+  await startMaintenance({
+    live: await findTarget({ connect: second }),
+    state: undefined,
+    shared: true,
+    forMs: 600_000,
+    why: 'new disk',
+  })
   expect(await check(first)).toMatchObject({ status: 'ok', silence: { why: 'new disk' } })
 })
 

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { observeMember } from '../../../src/net/observe/member.ts'
 import { checkHealth } from '../../../src/operations/health/check.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 import { useFakeClock } from '../../helpers/runner/fake-clock.ts'
 
@@ -17,9 +18,10 @@ test('a hung member costs a health check one timeout', async () => {
   await using hung = await fakeMember({ kind: 'silent' })
   const connect = [leader, follower, hung].map(({ port }) => `127.0.0.1:${port}`).join(',')
   const lists = { warn: [], critical: [], only: [], skip: [] }
-  const options = { ...lists, connect, state: undefined, server: undefined, local: false, splayMs: 0 }
+  const live = await findTarget({ connect, timeoutMs: TIMEOUT_MS })
+  const options = { ...lists, live, state: undefined, server: undefined, local: false, splayMs: 0 }
   useFakeClock()
-  const checking = checkHealth({ ...options, timeoutMs: TIMEOUT_MS, signal: new AbortController().signal })
+  const checking = checkHealth({ ...options, signal: new AbortController().signal })
   // The clock advances only once, after the healthy members have responded. A second wait would never end.
   const { mock } = vi.mocked(observeMember)
   while (mock.settledResults.filter(({ type }) => type === 'fulfilled').length < 2) await sleep(10)

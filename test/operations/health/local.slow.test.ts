@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
-import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
 import { surveyHosts } from '../../../src/operations/health/local.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { useFakeClock } from '../../helpers/runner/fake-clock.ts'
 
 const folder = mkdtempSync(join(tmpdir(), "zkops machine's "))

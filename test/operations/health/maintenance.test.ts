@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { findSilence, maintenanceOf } from '../../../src/ensemble/state/find-window.ts'
 import { endMaintenance, silenceHealth, startMaintenance } from '../../../src/ensemble/state/silence.ts'
 import { writeHealthState } from '../../../src/ensemble/state/state.ts'
 import { jsonText } from '../../../src/render/common/json.ts'
 import { maintenanceText, scopeText } from '../../../src/render/health/maintenance.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 
 let folder: string
 let live: Parameters<typeof findTarget>[0] & { readonly state: string | undefined }
@@ -37,7 +37,8 @@ function liveOf(given: { ensemble?: string; inventory?: string; connect?: string
   const nothing = { ensemble: undefined, connect: undefined, config: undefined, inventory: undefined, state: undefined }
   return { ...none, ...noTls, ...nothing, ...given }
 }
-const start = (why: string, forMs = 60_000) => startMaintenance({ ...live, forMs, why })
+const resolved = async (options = live) => ({ live: await findTarget(options), state: options.state })
+const start = async (why: string, forMs = 60_000) => startMaintenance({ ...(await resolved()), forMs, why })
 const now = async (options = live) => (await maintenanceOf((await findTarget(options)).target, options.state))?.why
 
 test('maintenance and silence share one window, and other ensembles are unaffected', async () => {
@@ -46,7 +47,7 @@ test('maintenance and silence share one window, and other ensembles are unaffect
   expect(valid(JSON.parse(jsonText(started)))).toBe(true)
   expect(await now()).toBe('new disks')
   expect(await now({ ...live, ensemble: 'test' })).toBeUndefined()
-  const options = { ...live, forMs: undefined, why: undefined }
+  const options = { ...(await resolved()), forMs: undefined, why: undefined }
   expect(await silenceHealth({ ...options, end: false })).toMatchObject({ silence: { why: 'new disks' } })
   await silenceHealth({ ...options, end: true })
   expect(await now()).toBeUndefined()
@@ -58,11 +59,11 @@ test('shows the replaced or ended window, and ending without a window is not an 
   expect(second).toMatchObject({ maintenance: { why: 'second' }, ended: { why: 'first \u001b[31m' } })
   expect(maintenanceText(second)).toMatch(/^prod is in maintenance until .*: second\nended: until .*: first .*\n$/)
   expect(maintenanceText(second)).not.toContain('\u001b')
-  const ended = await endMaintenance(live)
+  const ended = await endMaintenance(await resolved())
   expect(ended).toMatchObject({ maintenance: null, ended: { why: 'second' } })
   expect(valid(JSON.parse(jsonText(ended)))).toBe(true)
   expect(maintenanceText(ended)).toContain('prod is no longer in maintenance\nended: ')
-  expect(maintenanceText(await endMaintenance(live))).toBe('prod was not in maintenance\n')
+  expect(maintenanceText(await endMaintenance(await resolved()))).toBe('prod was not in maintenance\n')
 })
 
 test('the window file is world-readable, and an unreadable one is reported', async () => {
@@ -89,7 +90,7 @@ test('a window expires automatically', async () => {
   await start('short', 60_000)
   vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 61_000 })
   expect(await now()).toBeUndefined()
-  expect(await endMaintenance(live)).toMatchObject({ ended: null })
+  expect(await endMaintenance(await resolved())).toMatchObject({ ended: null })
 })
 
 test('refuses a missing reason, more than seven days, and servers without a state file', async () => {
@@ -113,7 +114,7 @@ test('a private window names the checks that it applies to', async () => {
 
 test('a shared window applies to other users by address, and can be extended and ended without --shared', async () => {
   await start('private', 3_600_000)
-  const started = await startMaintenance({ ...live, shared: true, forMs: 60_000, why: 'shared' })
+  const started = await startMaintenance({ ...(await resolved()), shared: true, forMs: 60_000, why: 'shared' })
   expect(started).toMatchObject({ ended: { why: 'private' }, scope: { shared: true, addresses: ['zk1:2181'] } })
   expect(valid(JSON.parse(jsonText(started)))).toBe(true)
   expect([join(folder, 'shared'), started.file].map((path) => statSync(path).mode & 0o777)).toEqual([0o755, 0o644])
@@ -125,13 +126,13 @@ test('a shared window applies to other users by address, and can be extended and
   ])
   await start('extended')
   expect(await now(cron)).toBe('extended')
-  await endMaintenance(live)
+  await endMaintenance(await resolved())
   expect(await now(cron)).toBeUndefined()
 })
 
 test('a shared window that cannot be written is an error', async () => {
   writeFileSync(join(folder, 'shared'), '')
-  await expect(startMaintenance({ ...live, shared: true, forMs: 1000, why: 'x' })).rejects.toThrow(
+  await expect(startMaintenance({ ...(await resolved()), shared: true, forMs: 1000, why: 'x' })).rejects.toThrow(
     /cannot write the maintenance window/,
   )
 })

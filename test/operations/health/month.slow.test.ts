@@ -2,6 +2,7 @@
  * Several jobs share one state file through a generated month, or two days of it outside the full tier. The clock and the
  * queries of the members are mocked, and the state is written without a lock or a sync. Rules, windows and text are real.
  */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Overview } from '../../../src/ensemble/overview.ts'
@@ -9,6 +10,7 @@ import { silenceHealth } from '../../../src/ensemble/state/silence.ts'
 import { type CheckOptions, checkHealth } from '../../../src/operations/health/check.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { healthText } from '../../../src/render/health/text.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { mailReader } from './month-reader.ts'
 import { type Episode, generateEpisodes, IDS, type World, worldAt } from './month-world.ts'
@@ -68,7 +70,7 @@ async function runJobs(
   minutes: number,
   only: readonly string[],
 ): Promise<readonly string[]> {
-  const target = { connect: 'zk1:2181,zk2:2181,zk3:2181', state: `${directory}/state.json` }
+  const target = { live: await findTarget({ connect: 'zk1:2181,zk2:2181,zk3:2181' }), state: `${directory}/state.json` }
   const flags = { only, skip: [], warn: [], critical: [], server: undefined, local: false, splayMs: 0 }
   const readers = JOBS.map(({ options }) => mailReader((options.remindMs ?? 0) / MINUTE))
   const previous: World[] = []

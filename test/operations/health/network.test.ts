@@ -17,6 +17,7 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { networkText } from '../../../src/render/health/network.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { run } from '../../helpers/cli/run.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 const SIGNAL = new AbortController().signal
@@ -355,7 +356,7 @@ describe('from members, through exec', () => {
         `ensembles: {e: {timeout: 5s, servers: [${server(1, one.port, first)}, ${server(2, two.port, second)}]}}\n`,
       )
     write('sh -c', 'sh -c')
-    const good = await checkNetwork({ inventory, localOnly: false }, SIGNAL)
+    const good = await checkNetwork({ live: await findTarget({ inventory }), localOnly: false }, SIGNAL)
     await expectValid('health-network', good)
     expect(good.findings).toEqual([])
     expect([good.verdict, good.leader, good.views.map(({ from }) => from)]).toEqual(['ok', '1', ['here', '1', '2']])
@@ -364,13 +365,13 @@ describe('from members, through exec', () => {
     )
 
     write('/bin/false', `'sh -c "echo hello; exit 3"'`)
-    const bad = await checkNetwork({ inventory, localOnly: false }, SIGNAL)
+    const bad = await checkNetwork({ live: await findTarget({ inventory }), localOnly: false }, SIGNAL)
     expect(bad.findings.map(({ code, member }) => `${code} ${member}`)).toEqual([
       ...['network.no-view 1', 'network.no-view 2'],
     ])
     expect(bad.findings[1]!.message).toContain('hello')
 
-    const here = await checkNetwork({ inventory, localOnly: true }, SIGNAL)
+    const here = await checkNetwork({ live: await findTarget({ inventory }), localOnly: true }, SIGNAL)
     expect(here.findings.map(({ code }) => code)).toEqual(['network.here-only'])
     const text = networkText(here, createStyle({ color: false, unicode: false }))
     expect(text).toMatch(/^e: no blocked ports found; 6 ports tested from this machine; server 1 is the leader\n/)

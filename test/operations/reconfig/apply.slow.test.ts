@@ -14,6 +14,7 @@ import { prepareResume } from '../../../src/operations/reconfig/resume.ts'
 import { prepareSaved, readSavedPlan } from '../../../src/operations/reconfig/saved-plan.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { hex64 } from '../../../src/support/bigint.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { Crash, type ModelEnsemble, modelEnsemble, PASSWORD } from '../../helpers/mocks/model-ensemble.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
@@ -104,7 +105,7 @@ const SCENARIOS: readonly Scenario[] = [
 ]
 
 const CONTEXT = { prompt: () => Promise.reject(new Error('asked')), signal: new AbortController().signal }
-const live = () => ({ connect: model.ensemble.connect, authUser: 'super', timeoutMs: 2000 })
+const live = () => findTarget({ connect: model.ensemble.connect, authUser: 'super', timeoutMs: 2000 })
 
 function begin({ voters: ids, observers, down = [] }: Scenario): ModelEnsemble {
   const { ensemble } = model
@@ -113,11 +114,11 @@ function begin({ voters: ids, observers, down = [] }: Scenario): ModelEnsemble {
   return ensemble
 }
 
-const prepare = ({ request, accept = [] }: Scenario): Promise<PreparedReconfig> =>
-  prepareReconfig({ live: live(), request: request(), accept, strict: false }, CONTEXT)
+const prepare = async ({ request, accept = [] }: Scenario): Promise<PreparedReconfig> =>
+  prepareReconfig({ live: await live(), request: request(), accept, strict: false }, CONTEXT)
 
-const resume = (): Promise<PreparedReconfig> =>
-  prepareResume({ live: live(), journal: undefined, accept: [], strict: false }, CONTEXT)
+const resume = async (): Promise<PreparedReconfig> =>
+  prepareResume({ live: await live(), journal: undefined, accept: [], strict: false }, CONTEXT)
 
 const isThere = (scenario: Scenario) =>
   sameMembership(parseMembership(model.ensemble.lines), parseMembership(scenario.to()))
@@ -187,7 +188,7 @@ describe.each(SCENARIOS)('$title', (scenario) => {
         await expect(killed(), title).rejects.toBeInstanceOf(Crash)
         ensemble.crash = null
         await forget()
-        const { changes } = await changesOf('reconfig', { live: live(), all: false })
+        const { changes } = await changesOf('reconfig', { live: await live(), all: false })
         const again = changes.length > 0 ? await resume() : await prepare(scenario)
         expect(again.change.refused, title).toBe(null)
         const { verified } = await again.change.apply()
@@ -198,7 +199,7 @@ describe.each(SCENARIOS)('$title', (scenario) => {
         expect([isThere(scenario), ensemble.changes], title).toEqual([true, scenario.steps])
         const whole = Array.from({ length: scenario.steps }, (_, i) => i + 1)
         expect([...progressOf((await listJournals())[0]!).done].sort(), title).toEqual(whole)
-        expect((await changesOf('reconfig', { live: live(), all: false })).changes, title).toEqual([])
+        expect((await changesOf('reconfig', { live: await live(), all: false })).changes, title).toEqual([])
       }
     }
   })
@@ -229,7 +230,7 @@ describe('an unfinished change', () => {
     expect(ensemble.changes).toBe(1)
     const other = await prepare({ ...SCENARIOS[0]!, request: () => ({ kind: 'add', servers: [line(5)], specs: [] }) })
     expect(other.change.refused).toMatchObject({ code: 'refused.unfinished' })
-    const { changes } = await changesOf('reconfig', { live: live(), all: false })
+    const { changes } = await changesOf('reconfig', { live: await live(), all: false })
     expect(changes.map(({ running, steps }) => [running, steps.map((one) => one.state)])).toEqual([
       [false, ['done', expect.stringMatching(/open|unknown/)]],
     ])
@@ -237,11 +238,11 @@ describe('an unfinished change', () => {
     Object.assign(ensemble, { lines: voters(1, 2), version: ensemble.version + 100n })
     const moved = await resume()
     expect(moved.change.refused).toMatchObject({ code: 'refused.moved' })
-    const aborted = await abortChange('reconfig', { live: live(), journal: undefined })
+    const aborted = await abortChange('reconfig', { live: await live(), journal: undefined })
     expect(aborted.undo).toMatch(/^zkops reconfig apply --servers .* --connect /)
-    expect((await changesOf('reconfig', { live: live(), all: false })).changes).toEqual([])
-    expect((await changesOf('reconfig', { live: live(), all: true })).changes.length).toBe(1)
-    expect((await abortChange('reconfig', { live: live(), journal: undefined })).change).toBe(null)
+    expect((await changesOf('reconfig', { live: await live(), all: false })).changes).toEqual([])
+    expect((await changesOf('reconfig', { live: await live(), all: true })).changes.length).toBe(1)
+    expect((await abortChange('reconfig', { live: await live(), journal: undefined })).change).toBe(null)
     expect((await resume()).change.plan.steps).toEqual([])
   })
 
@@ -342,7 +343,7 @@ test('a saved plan is refused after a membership change, naming the added and re
   await (await prepare(SCENARIOS[0]!)).save!(file)
   const apply = async () => {
     const saved = await readSavedPlan(file)
-    return (await prepareSaved(saved, { live: live(), strict: false }, CONTEXT)).change.refused
+    return (await prepareSaved(saved, { live: await live(), strict: false }, CONTEXT)).change.refused
   }
   expect(await apply()).toBe(null)
   const version = ensemble.version

@@ -1,12 +1,12 @@
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { judgeJobs } from '../../../src/operations/config/inventory/job-needs.ts'
 import { additionSteps } from '../../../src/operations/reconfig/addition-steps.ts'
 import { superuserToCreate } from '../../../src/operations/reconfig/enable/login.ts'
 import { withRecordedLogin } from '../../../src/operations/reconfig/enable/superuser.ts'
 import { emptyPlan } from '../../../src/support/change.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 function setUp() {
@@ -57,7 +57,6 @@ test('an addition lists only what is missing', async () => {
   const target = await find()
   const ready = {
     target,
-    live: {},
     members: target.servers,
     servers: ['server.2'],
     preparations: [],

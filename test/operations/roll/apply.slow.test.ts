@@ -6,7 +6,6 @@ import { abortChange } from '../../../src/change/ensemble/abort.ts'
 import { progressOf } from '../../../src/change/ensemble/journal.ts'
 import { readJournal } from '../../../src/change/ensemble/read-journal.ts'
 import { changesOf } from '../../../src/change/ensemble/status.ts'
-import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { endMaintenance, startMaintenance } from '../../../src/ensemble/state/silence.ts'
 import { CutShortError } from '../../../src/ensemble/supervisor/command.ts'
 import { refuseIfUnfinished } from '../../../src/operations/reconfig/change.ts'
@@ -20,6 +19,7 @@ import type { RollApplied, RollKindOf, RollOptions, RollPhase } from '../../../s
 import { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { FakeEnsemble } from '../../helpers/mocks/fake-ensemble.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
@@ -53,7 +53,7 @@ async function rolled(
   kind: RollKindOf,
   options: Partial<RollOptions> = {},
 ): Promise<RollApplied> {
-  const live = { inventory: ensemble.inventory }
+  const live = await findTarget({ inventory: ensemble.inventory })
   const change = await prepareRoll({ live, ...OPTIONS, ...options }, context(), kind)
   expect(change.refused).toBeNull()
   const applied = (await change.apply()) as RollApplied
@@ -126,7 +126,7 @@ test('stops if the leader changes while another member is down', async () => {
     }),
   )
   expect([order(stopped), stopped.stopped?.code]).toEqual([[1], 'stopped.leader-changed'])
-  const live = { inventory: ensemble.inventory }
+  const live = await findTarget({ inventory: ensemble.inventory })
   const { changes } = await changesOf('roll', { live, all: false })
   expect(changes.map(({ steps }) => steps.map(({ state: one }) => one))).toEqual([['done', 'open', 'open']])
   // this very process is the one that would have to end first
@@ -136,7 +136,7 @@ test('stops if the leader changes while another member is down', async () => {
 
 test('a second roll is not advised to start the member that the first is restarting', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
-  const live = { inventory: ensemble.inventory }
+  const live = await findTarget({ inventory: ensemble.inventory })
   let other: Awaited<ReturnType<typeof prepareRoll>> | undefined
   const kind = doing(async (id) => {
     await ensemble.end(id)
@@ -167,7 +167,7 @@ test('stops if a second member goes down', async () => {
   expect(stopped.verified).toMatchObject([{ ok: true, detail: '2 of 3 members are serving; server 3 is down' }])
   leave(stopped)
   const resumed = await prepareResume(
-    { live: { inventory: ensemble.inventory }, journal: undefined, exec: undefined },
+    { live: await findTarget({ inventory: ensemble.inventory }), journal: undefined, exec: undefined },
     context(),
   )
   expect([resumed.refused, resumed.plan.base.done]).toEqual([null, [1]])
@@ -186,16 +186,16 @@ test('resume waits for a finished member that is still in an election', async ()
   leave(stopped)
   await ensemble.startElection(1)
   time.after(1000, () => ensemble.restart(1))
-  const live = { inventory: ensemble.inventory }
+  const live = await findTarget({ inventory: ensemble.inventory })
   const resumed = await prepareResume({ live, journal: undefined, exec: undefined }, context())
   expect([resumed.refused, resumed.plan.base.done]).toEqual([null, [1]])
 })
 
 test('the membership can change after a stuck roll is aborted', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
-  const live = { inventory: ensemble.inventory }
+  const live = await findTarget({ inventory: ensemble.inventory })
   leave(await rolled(ensemble, restartKind, { exec: 'false' }))
-  const target = { ...(await findTarget(live)).target, flags: ' --ensemble prod' }
+  const target = { ...live.target, flags: ' --ensemble prod' }
   const inTheWay = () => refuseIfUnfinished({ target, sessions: { addresses: [] } })
   expect((await inTheWay())?.why).toContain('"zkops roll abort --ensemble prod"')
   const given = await abortChange('roll', { live, journal: undefined })
@@ -218,13 +218,13 @@ test('stops before the next restart if a gate closes during the pause', async ()
 
 test('a roll begun in a maintenance window stops when the window ends', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
-  const live = { inventory: ensemble.inventory, state: undefined }
-  await startMaintenance({ ...live, forMs: 60_000, why: 'new kernel' })
+  const window = { live: await findTarget({ inventory: ensemble.inventory }), state: undefined }
+  await startMaintenance({ ...window, forMs: 60_000, why: 'new kernel' })
   const stopped = await rolled(
     ensemble,
     doing(async (id) => {
       await ensemble.restart(id)
-      await endMaintenance(live)
+      await endMaintenance(window)
     }),
   )
   expect([order(stopped), stopped.stopped?.code]).toEqual([[1], 'stopped.maintenance-over'])
@@ -257,7 +257,7 @@ test('the undo is a command or null', async () => {
 test('a member that has its new file and was not restarted is part of the next roll', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const files = configured(ensemble, () => 'snapCount=1000')
-  const live = { inventory: ensemble.inventory }
+  const live = await findTarget({ inventory: ensemble.inventory })
   const set = (count: number) => configKind(configRequest({ path: undefined, set: [`snapCount=${count}`] }), () => {})
   const stopped = await rolled(ensemble, set(2000), { exec: 'false' })
   expect([order(stopped), stopped.stopped?.code]).toEqual([[], 'stopped.command'])
@@ -341,7 +341,7 @@ test('an upgrade records its release in the inventory in a planned step, once it
   })
   const roll = async (servers: readonly number[]): Promise<readonly unknown[]> => {
     const change = await prepareRoll(
-      { live: { inventory: ensemble.inventory }, ...OPTIONS, servers },
+      { live: await findTarget({ inventory: ensemble.inventory }), ...OPTIONS, servers },
       context(),
       upgrade,
     )

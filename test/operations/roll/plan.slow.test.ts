@@ -10,6 +10,7 @@ import { upgradeKind } from '../../../src/operations/roll/upgrade.ts'
 import type { RollKindOf, RollOptions } from '../../../src/operations/roll/work.ts'
 import { writeState } from '../../../src/sandbox/state.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { FakeEnsemble } from '../../helpers/mocks/fake-ensemble.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
@@ -30,9 +31,9 @@ writeFileSync(join(folder, 'version-2/snapshot.0'), '')
 
 const context = { progress: noProgress, signal: new AbortController().signal }
 
-const planOf = (members: FakeEnsemble, kind: RollKindOf, options: Partial<RollOptions> = {}) => {
+const planOf = async (members: FakeEnsemble, kind: RollKindOf, options: Partial<RollOptions> = {}) => {
   const rest = { servers: undefined, exec: undefined, settleMs: undefined, waitMs: undefined }
-  return prepareRoll({ live: { inventory: members.inventory }, ...rest, ...options }, context, kind)
+  return prepareRoll({ live: await findTarget({ inventory: members.inventory }), ...rest, ...options }, context, kind)
 }
 
 const runs = (steps: readonly { readonly detail: string }[]) => steps.map(({ detail }) => detail.split('; runs: ')[1])

@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../../cli/base-command.ts'
 import { ChangeCommand } from '../../../cli/change-command.ts'
+import { defaultAddress } from '../../../cli/default-input.ts'
 import { configFlag } from '../../../cli/flags/common.ts'
 import { CREDENTIAL_FILES, credentialFileOptions, LIVE } from '../../../cli/flags/live.ts'
 import { planInit } from '../../../operations/config/inventory/init.ts'
@@ -10,7 +11,6 @@ import { fmtText } from '../../../render/config/fmt.ts'
 import { readinessText } from '../../../render/config/readiness.ts'
 import type { ChangeResult, PlanResult } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { THIS_HOST } from '../../../support/host-address.ts'
 
 type InitResult = (PlanResult | ChangeResult) & {
   /** @optional */
@@ -79,11 +79,12 @@ export default class ConfigInventoryInit extends ChangeCommand {
       throw new ZkopsError('usage', 'pass only one of ADDRESS, --connect and --config')
     }
 
-    const connect = config === undefined ? (args.address ?? flags.connect ?? defaultAddress()) : undefined
+    const connect = config === undefined ? (args.address ?? flags.connect ?? defaultAddress(this.targets)) : undefined
     const credentials = credentialFileOptions(flags)
     const relay = exec === undefined ? undefined : { exec, via }
-    const live =
-      connect === undefined ? undefined : { connect, sudo, timeoutMs: timeout, executor: relay, ...credentials }
+    const options = { connect, sudo, timeoutMs: timeout, executor: relay, ...credentials }
+    const source = { live: () => this.targets.live(options), discovery: () => this.targets.discovery(options) }
+    const live = connect === undefined ? undefined : { connect, timeoutMs: timeout, ...source }
     const executor = { exec, via, restart: flags.restart, config: flags['member-config'] }
     const { change, diffs, jobs } = await planInit(
       { config, live, ensemble, inventory, executor, credentials },
@@ -95,11 +96,4 @@ export default class ConfigInventoryInit extends ChangeCommand {
     this.print(readinessText(jobs, this.stdoutTerminal.style))
     return { ...result, jobs }
   }
-}
-
-function defaultAddress(): string {
-  const { ZKOPS_CONNECT, ZKOPS_NO_LOCAL } = process.env
-  if (ZKOPS_CONNECT) return ZKOPS_CONNECT
-  if (!ZKOPS_NO_LOCAL) return THIS_HOST
-  throw new ZkopsError('usage', 'missing one of ADDRESS, --config or --connect', { missing: 'argument' })
 }

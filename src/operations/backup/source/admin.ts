@@ -3,7 +3,7 @@
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { accessOf } from '../../../ensemble/access.ts'
-import { findTarget, type Target } from '../../../ensemble/inventory/target.ts'
+import type { Target } from '../../../ensemble/inventory/target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { authOf, type LiveContext } from '../../../ensemble/session.ts'
 import { type AdminSettings, overHttpOrHttps } from '../../../net/admin/admin-server.ts'
@@ -18,19 +18,21 @@ const ADMIN_PORT = 8080
 
 const SNAPSHOT_TIMEOUT_MS = 3_600_000
 
-export async function fromAdminAddress(admin: string, options: SourceOptions, context: LiveContext): Promise<Source> {
-  const { live } = options
+/** Converts the value of --admin to `host:port`. */
+export function adminAddress(admin: string): string {
   const address = admin.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
-  const connect = /:\d+$/.test(address) ? address : `${address}:${ADMIN_PORT}`
-  const isNamed = live.ensemble !== undefined || live.inventory !== undefined
-  const { target } = await findTarget(isNamed ? live : { ...live, connect })
-  return fromAdmin(parseConnect(connect).addresses[0]!, target, options, context)
+  return /:\d+$/.test(address) ? address : `${address}:${ADMIN_PORT}`
+}
+
+export async function fromAdminAddress(admin: string, options: SourceOptions, context: LiveContext): Promise<Source> {
+  const { target } = await options.target.live()
+  return fromAdmin(parseConnect(adminAddress(admin)).addresses[0]!, target, options, context)
 }
 
 export async function fromAdmin(
   endpoint: Address,
   target: Target,
-  { live, admin: address }: SourceOptions,
+  { admin: address }: SourceOptions,
   { prompt, signal }: LiveContext,
 ): Promise<Source> {
   const { tls, admin } = await accessOf(target)
@@ -39,7 +41,7 @@ export async function fromAdmin(
   const access = { tls, admin: { auth: null, tls: admin?.tls ?? tlsForScheme } }
   return adminSource(endpoint, access, {
     auth: admin?.auth ?? (await authOf(target, prompt)),
-    deadline: performance.now() + (live.timeoutMs ?? SNAPSHOT_TIMEOUT_MS),
+    deadline: performance.now() + (target.given.timeoutMs ?? SNAPSHOT_TIMEOUT_MS),
     routes: routesOf(target),
     signal,
   })

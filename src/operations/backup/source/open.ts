@@ -1,15 +1,13 @@
 /* Opens the source of a backup: a directory, a member's `exec` or an AdminServer. */
 
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
-import { selectedServer, selectorOf } from '../../../config/inventory/target.ts'
+import { isNoTarget, type LazyTarget, selectedServer } from '../../../config/inventory/target.ts'
 import type { LayoutOptions } from '../../../datadir/resolve/layout.ts'
-import { findServers, findTarget, isNoTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
 import type { LiveContext } from '../../../ensemble/session.ts'
-import { defaultFiles } from '../../../input/default.ts'
+import type { DefaultSource } from '../../../input/open.ts'
 import { idOf, stateOf } from '../../../net/observe/model.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { requireLocalPaths } from '../../../support/host-address.ts'
 import { fromAdmin, fromAdminAddress } from './admin.ts'
 import { chooseSource } from './choose.ts'
 import { localSource } from './local.ts'
@@ -21,17 +19,17 @@ export interface SourceOptions extends LayoutOptions {
   readonly server: number | undefined
   /** The address of an AdminServer. */
   readonly admin: string | undefined
-  readonly live: LiveOptions
+  readonly target: LazyTarget
+  readonly fallback: DefaultSource
 }
 
 /** Throws `usage`, or the error from a failed attempt to reach the member. */
 export async function openSource(options: SourceOptions, context: LiveContext): Promise<Source> {
-  const { directory, config, logDir, server: serverId, admin, live } = options
+  const { directory, config, logDir, server: serverId, admin } = options
   const isLocal = [directory, config, logDir].some((path) => path !== undefined)
   if ([isLocal, serverId !== undefined, admin !== undefined].filter(Boolean).length > 1) {
     throw new ZkopsError('usage', 'pass only one source: a data directory, --member or --admin')
   }
-  requireLocalPaths(live, [directory, config, logDir, admin])
   if (isLocal) return localSource({ directory, config, logDir }, context.signal)
   if (admin !== undefined) return fromAdminAddress(admin, options, context)
   return fromEnsemble(options, context)
@@ -39,13 +37,13 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
 
 /** Prefers the files of a member to the snapshot of an AdminServer. */
 async function fromEnsemble(options: SourceOptions, context: LiveContext): Promise<Source> {
-  const { server: serverId, live } = options
-  const target = await findServers(live).catch((error) => {
+  const { server: serverId, target: lazyTarget, fallback } = options
+  const target = await lazyTarget.hosts().catch((error) => {
     throw isNoTarget(error) ? noSourceError('no member to back up was specified', 'argument') : error
   })
   const namedHost = target.source.kind === 'host' && serverId === undefined ? target.source : undefined
   if (namedHost?.address.scheme === 'local') {
-    const { config: localConfig } = await defaultFiles(selectorOf(live))
+    const { config: localConfig } = await fallback.files()
     if (localConfig !== undefined) return localSource({ config: localConfig }, context.signal)
   }
 
@@ -56,7 +54,7 @@ async function fromEnsemble(options: SourceOptions, context: LiveContext): Promi
   const candidates = id === undefined ? target.servers : [selectedServer(target, id)]
   const readableServers = candidates.filter(hasReadableFiles)
   if (readableServers.length > 0) {
-    const states = target.servers.length < 2 ? new Map() : await observeStates(live, context.signal)
+    const states = target.servers.length < 2 ? new Map() : await observeStates(lazyTarget, context.signal)
     return chooseSource(
       { servers: readableServers, states, open: (member) => openServerFiles(member, context.signal) },
       context.signal,
@@ -71,7 +69,7 @@ async function fromEnsemble(options: SourceOptions, context: LiveContext): Promi
   }
   return fromAdmin(
     { host: adminServer.clientHost, port: adminServer.ports.admin! },
-    (await findTarget(live)).target,
+    (await lazyTarget.live()).target,
     options,
     context,
   )
@@ -88,10 +86,13 @@ function noSourceError(message: string, missing?: 'argument'): ZkopsError {
   })
 }
 
-async function observeStates(live: LiveOptions, signal: AbortSignal): Promise<ReadonlyMap<number | null, string>> {
-  const { observeTarget } = await import('../../../ensemble/observe-target.ts')
+async function observeStates(target: LazyTarget, signal: AbortSignal): Promise<ReadonlyMap<number | null, string>> {
+  const { observeFound } = await import('../../../ensemble/observe-target.ts')
   // A backup needs no client port, so a failed query only leaves the states empty. An interruption is rethrown.
-  const observation = await observeTarget(live, signal).catch(() => signal.throwIfAborted())
+  const observation = await target
+    .live()
+    .then((live) => observeFound(live, { signal }))
+    .catch(() => signal.throwIfAborted())
   const members = observation?.overview.members ?? []
   return new Map(members.map((member) => [idOf(member), stateOf(member)]))
 }

@@ -2,23 +2,24 @@
 
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { podOfHost } from '../../../config/inventory/pod.ts'
-import type { LiveOptions } from '../../../config/inventory/target.ts'
 import { DEFAULT_TIMEOUT_MS } from '../../../config/inventory/target.ts'
 import { hostKind } from '../../../config/topology.ts'
-import { discover } from '../../../ensemble/discovery/discover.ts'
 import { clientHostOf, ownExec } from '../../../ensemble/discovery/inventory.ts'
 import type { Confirmed, Discovery, FoundMember } from '../../../ensemble/discovery/model.ts'
 import { isListening } from '../../../net/listening.ts'
 import { addressesOf } from '../../../net/lookup.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { type HostAddress, parseHostAddress } from '../../../support/host-address.ts'
+import type { HostAddress } from '../../../support/host-address.ts'
 import { unbracketed } from '../../../support/host-port.ts'
 import type { LiveInventory } from './init-live.ts'
 
 /** Throws `usage`, `input.*`, `server.refused`, and `refused.wrong-member` if a name leads to another server. */
-export async function discoverInventory(live: LiveOptions, name: string): Promise<LiveInventory> {
-  const address = parseHostAddress(live.connect!)
-  const discovery = await discover(address, { ...live, isThorough: true })
+export async function discoverInventory(
+  discovery: Discovery,
+  address: HostAddress,
+  name: string,
+  timeoutMs = DEFAULT_TIMEOUT_MS,
+): Promise<LiveInventory> {
   const { members, sharedExec } = discovery
   const refutations = members.flatMap(({ reach }) => (reach.kind === 'refuted' ? reach.why : []))
   if (refutations.length > 0) {
@@ -26,7 +27,7 @@ export async function discoverInventory(live: LiveOptions, name: string): Promis
       hint: "Make the members' names lead to their hosts, for example with Host entries in ~/.ssh/config.",
     })
   }
-  const isRelayed = await needsRelay(discovery, address, live.timeoutMs ?? DEFAULT_TIMEOUT_MS)
+  const isRelayed = await needsRelay(discovery, address, timeoutMs)
   const servers = members.map(
     (member): InventoryServer => ({ ...member.entry, clientHost: clientHostOf(member, discovery) }),
   )

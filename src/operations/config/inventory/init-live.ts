@@ -6,7 +6,7 @@ import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import type { DiscoveredEnsemble } from '../../../config/inventory/merge.ts'
 import { podOf } from '../../../config/inventory/pod.ts'
 import { hostKind } from '../../../config/topology.ts'
-import { findTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget, Target } from '../../../ensemble/inventory/target.ts'
 import { type RunningConfig, runningConfig } from '../../../ensemble/running-config.ts'
 import { locateDirectories } from '../../../ensemble/survey/locate-directories.ts'
 import { execTimeoutMs } from '../../../net/remote/time-limit.ts'
@@ -24,22 +24,22 @@ export interface LiveInventory {
 
 /** `config` is the path of zoo.cfg on the members, if it is known. Throws `usage.*`, `server.refused`. */
 export async function discoverLiveInventory(
-  live: LiveOptions,
+  live: FoundTarget,
   name: string,
   config: string | null,
   signal: AbortSignal,
 ): Promise<LiveInventory> {
   const running = await runningConfig(live, signal)
   const { members, zookeeper } = running
-  const { target } = await findTarget(live)
+  const { target } = live
   const membership = await withLiveHosts(running, target, signal)
   const reportedServers = membership === null ? legacyServers(members) : serversFrom(membership, members)
   const reachableServers = await Promise.all(
     reportedServers.map((server) => withReachableAddress(server, members, target)),
   )
-  const servers = await withDirectories(reachableServers, { live, name, config, target }, signal)
+  const servers = await withDirectories(reachableServers, { name, config, target }, signal)
   // If no member could be listed, as for a standalone server, the entry has only a connect string.
-  const connect = servers.length > 0 ? null : parseConnect(live.connect!).addresses.map(hostPort).join(',')
+  const connect = servers.length > 0 ? null : parseConnect(target.given.connect!).addresses.map(hostPort).join(',')
   const standalone = members.every(({ state }) => state === 'standalone')
   const fields = members.some(({ isRelayed }) => isRelayed) ? { via: 'exec' } : {}
   return {
@@ -49,7 +49,6 @@ export async function discoverLiveInventory(
 }
 
 interface HostAccess {
-  readonly live: LiveOptions
   /** The name of the ensemble. */
   readonly name: string
   readonly config: string | null
@@ -59,9 +58,10 @@ interface HostAccess {
 /** If the user passed an executor, looks up the directories that the members have not reported on their hosts. */
 async function withDirectories(
   servers: readonly InventoryServer[],
-  { live: { executor }, name, config, target }: HostAccess,
+  { name, config, target }: HostAccess,
   signal: AbortSignal,
 ): Promise<readonly InventoryServer[]> {
+  const { executor } = target
   if (executor === undefined) return servers
   const lookups = servers.map(async (server) => {
     if (server.dataDir !== null || hostKind(server.host) === 'wildcard') return server

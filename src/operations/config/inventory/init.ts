@@ -19,15 +19,16 @@ import { normalizeInventory } from '../../../config/inventory/normalize.ts'
 import { targetFlags } from '../../../config/inventory/target.ts'
 import { readYaml, type YamlText } from '../../../config/inventory/yaml.ts'
 import { hostKind } from '../../../config/topology.ts'
+import type { Discovery } from '../../../ensemble/discovery/model.ts'
 import { withPaths } from '../../../ensemble/inventory/absolute-paths.ts'
 import { findInventory, INVENTORY_NAME } from '../../../ensemble/inventory/find.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { type SearchContext, searchContext } from '../../../ensemble/inventory/search-context.ts'
-import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { schema } from '../../../schemas/inventory.ts'
 import { emptyPlan, refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { isHostAddress } from '../../../support/host-address.ts'
+import { isHostAddress, parseHostAddress } from '../../../support/host-address.ts'
 import { LIMITS, readTextFile } from '../../../support/limits.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { homeDirectory } from '../../../support/user.ts'
@@ -36,11 +37,21 @@ import { ensembleFromConfig, withoutRelativePaths } from './init-files.ts'
 import type { LiveInventory } from './init-live.ts'
 import type { JobReadiness } from './job-needs.ts'
 
+/** The running ensemble at the address that `init` was given. */
+export interface InitSource {
+  readonly connect: string
+  readonly timeoutMs: number | undefined
+  /** For a client port. */
+  live(): Promise<FoundTarget>
+  /** For a host address. */
+  discovery(): Promise<Discovery>
+}
+
 export interface InitOptions {
   /** A zoo.cfg, or a directory with one subdirectory per member. */
   readonly config?: string | undefined
   /** The running ensemble to query instead. */
-  readonly live?: LiveOptions | undefined
+  readonly live?: InitSource | undefined
   /** The name of the entry (default: `main` in a new file). */
   readonly ensemble?: string | undefined
   /** The file to write (default: the inventory that is found, or else ./zkops.yaml). */
@@ -130,11 +141,11 @@ async function findEnsemble(
   if (config !== undefined) return withoutRelativePaths(ensembleFromConfig(config, name, listedServers))
   if (!isHostAddress(live!.connect)) {
     const { discoverLiveInventory } = await import('./init-live.ts')
-    return discoverLiveInventory(live!, name, executor?.config ?? null, signal)
+    return discoverLiveInventory(await live!.live(), name, executor?.config ?? null, signal)
   }
   if (executor?.exec === undefined) {
     const { discoverInventory } = await import('./init-address.ts')
-    return discoverInventory(live!, name)
+    return discoverInventory(await live!.discovery(), parseHostAddress(live!.connect), name, live!.timeoutMs)
   }
   throw new ZkopsError('usage', '--exec requires --config, or --connect with a client port', {
     hint: 'An address such as ssh://HOST already says how to reach the members.',
@@ -153,14 +164,14 @@ async function tryEntry(
     ensembles: Record<string, RawEnsemble>
   }
   const target = withPaths(baseOfEnsemble(file, inventoryEnsemble(name, ensembles[name]!)), file, homeDirectory())
-  const address = /^ssh:/i.test(live!.connect!) ? live!.connect! : `ssh://${target.servers[0]!.host}`
+  const address = /^ssh:/i.test(live!.connect) ? live!.connect : `ssh://${target.servers[0]!.host}`
   const hasOtherEnsembles = Object.keys(ensembles).length > 1
   const remedies = {
     access: `zkops init ${quoted(address)} --sudo${targetFlags({ inventory, ensemble: name })}`,
     enable: `zkops reconfig enable${targetFlags({ inventory, ensemble: hasOtherEnsembles ? name : undefined })}`,
   }
   const { tryJobs } = await import('./readiness.ts')
-  return tryJobs(target, live!, remedies, signal)
+  return tryJobs(target, live!.timeoutMs, remedies, signal)
 }
 
 function nameOf(name: string | undefined, file: string): string {

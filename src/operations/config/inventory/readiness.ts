@@ -2,7 +2,7 @@
 
 import type { TargetBase } from '../../../config/inventory/build-target.ts'
 import type { TargetServer } from '../../../config/inventory/target.ts'
-import { type LiveOptions, type Target, targetOf } from '../../../ensemble/inventory/target.ts'
+import { type Target, targetOf } from '../../../ensemble/inventory/target.ts'
 import { type ActionMember, memberActions } from '../../../ensemble/member-actions.ts'
 import { observeFound } from '../../../ensemble/observe-target.ts'
 import { locateMember } from '../../../ensemble/survey/locate.ts'
@@ -22,11 +22,11 @@ function failureOf(error: Error): Failure {
 /** Queries the client ports, then inspects each host. A step that fails yields a `Failure`, which the jobs report. */
 export async function tryJobs(
   entry: TargetBase,
-  live: LiveOptions,
+  timeoutMs: number | undefined,
   remedies: Remedies,
   signal: AbortSignal,
 ): Promise<readonly JobReadiness[]> {
-  const target = await targetOf(entry, { timeoutMs: live.timeoutMs }).catch((error) =>
+  const target = await targetOf(entry, { timeoutMs }).catch((error) =>
     `${failureOf(error)}. ${error.hint ?? ''}`.trim(),
   )
   const silentIds = isFailure(target) ? target : await silentMembers(target, signal).catch(failureOf)
@@ -40,7 +40,7 @@ export async function tryJobs(
     target: entry,
     members,
     exec: undefined,
-    timeoutMs: live.timeoutMs ?? HOST_TIMEOUT_MS,
+    timeoutMs: timeoutMs ?? HOST_TIMEOUT_MS,
   })
   const attempts = entry.servers.map(async (server, i): Promise<TriedMember> => {
     const host = await surveyOf(server, remedies, signal)

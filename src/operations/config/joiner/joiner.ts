@@ -16,7 +16,7 @@ import { clientAddresses } from '../../../config/inventory/target.ts'
 import { membershipLines } from '../../../config/joiner/joiner.ts'
 import { type Member, settingOf } from '../../../config/member.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
-import type { LiveOptions, Target } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget, Target } from '../../../ensemble/inventory/target.ts'
 import { refusedChange } from '../../../support/change.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
@@ -38,7 +38,7 @@ export interface JoinerOptions {
   /** A zoo.cfg, or a directory with one subdirectory per member. If undefined, running members are the source. */
   readonly from: string | undefined
   /** The running ensemble to compare the files with. */
-  readonly live?: LiveOptions | undefined
+  readonly live?: FoundTarget | undefined
   readonly zookeeper: string | undefined
   readonly output: string
   /** Defaults to the directory of `config` in the inventory, or else to that of the members, or to /etc/zookeeper. */
@@ -108,7 +108,7 @@ async function readContext(
   return { source, release, present: running.lines, live: running.settings, listing: await loadListing(running.target) }
 }
 
-async function queryMembers(live: LiveOptions, signal: AbortSignal): Promise<RunningMembers> {
+async function queryMembers(live: FoundTarget, signal: AbortSignal): Promise<RunningMembers> {
   const { runningMembers } = await import('./running.ts')
   return runningMembers(live, signal)
 }

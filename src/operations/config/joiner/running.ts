@@ -8,7 +8,7 @@ import type { LiveSetting } from '../../../config/joiner/ambiguous-settings.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
 import type { Member, Setting } from '../../../config/member.ts'
 import { releaseOf } from '../../../config/release.ts'
-import { findTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget, Target } from '../../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../../ensemble/member-command.ts'
 import { type RunningConfig, runningConfig } from '../../../ensemble/running-config.ts'
 import { SHARED_SETTINGS } from '../../../ensemble/shared-settings.ts'
@@ -32,12 +32,12 @@ export interface RunningMembers {
 
 const SOURCE = 'running members'
 
-export async function runningMembers(live: LiveOptions, signal: AbortSignal): Promise<RunningMembers> {
+export async function runningMembers(live: FoundTarget, signal: AbortSignal): Promise<RunningMembers> {
   const running = await runningConfig(live, signal)
   const { name, members, votersOnly, findings } = running
   // An unknown release is passed on, so that it is rejected instead of replaced with the default.
   const zookeeper = running.newerRelease ?? running.zookeeper
-  const { target } = await findTarget(live)
+  const { target } = live
   const membership = await withLiveHosts(running, target, signal)
   if (membership === null) {
     throw new ZkopsError('usage', `${name} does not report its members: it is a standalone server or runs 3.4`, {

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
-import { targetFlags } from '../../../config/inventory/target.ts'
+import { selectorOf, targetFlags } from '../../../config/inventory/target.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { openMember } from '../../../input/common-steps.ts'
 import type { MemberLocation } from '../../../input/member/open.ts'
@@ -38,12 +38,16 @@ export function copyOptions({ directory: dir, layout, remote }: MemberLocation) 
 /** Like `copyToExamine`, but first queries the member, so that the doctor can compare it with its files. */
 export async function memberToExamine(request: MemberOptions, directory: string | undefined) {
   if (request.member === undefined) return undefined
-  const { ids, ...names } = request.member
+  const { ids, target } = request.member
   const id = ids![0]!
   const { evidenceOf, queryMember } = await import('../../../ensemble/stop/observe.ts')
   // Opening the files reports a wrong selection, and needs no credentials.
-  const reply = await queryMember(names, id, request.signal).catch(ignoreKinds('usage', 'input'))
+  const reply = await target
+    .live()
+    .then((live) => queryMember(live, id, request.signal))
+    .catch(ignoreKinds('usage', 'input'))
   const copy = (await copyToExamine(request, directory))!
   const evidence = evidenceOf(id, reply ?? null, copy.remote.survey)
-  return { ...copy, running: { evidence, flags: `${targetFlags(names)} --member ${id}` } }
+  const { given } = await target.hosts()
+  return { ...copy, running: { evidence, flags: `${targetFlags(selectorOf(given))} --member ${id}` } }
 }

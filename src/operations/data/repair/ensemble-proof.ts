@@ -7,7 +7,8 @@
 import { type Ensemble, isQuorum, votersOf } from '../../../config/ensemble.ts'
 import { readMemberFiles } from '../../../datadir/member-files.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
-import { type LiveOptions, observeTarget } from '../../../ensemble/observe-target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
+import { observeFound } from '../../../ensemble/observe-target.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { ascending, hex64 } from '../../../support/bigint.ts'
@@ -30,19 +31,19 @@ export interface EnsembleEvidence extends Objection {
 }
 
 /** Each check queries the running members again. It throws `usage.*` or `input.*` for an invalid inventory. */
-export function ensembleProof(live: LiveOptions, work: ReadOptions): EnsembleProof {
+export function ensembleProof(live: FoundTarget, work: ReadOptions): EnsembleProof {
   return ({ lastZxid, examination }) => gatherEvidence(lastZxid, examination, live, work)
 }
 
 async function gatherEvidence(
   lastZxid: bigint,
   examination: Examination,
-  live: LiveOptions,
+  live: FoundTarget,
   work: ReadOptions,
 ): Promise<EnsembleEvidence> {
   const { dataDir, dir } = examination.serverPaths
   const { myid } = await readMemberFiles(dataDir)
-  const { name, overview, target } = await observeTarget(live, work.signal)
+  const { name, overview, target } = await observeFound(live, { signal: work.signal })
   if (myid === null) return unsafeResult(`cannot identify this member of ${name}: ${dataDir} has no myid`)
 
   const { membership, members } = overview
@@ -109,11 +110,11 @@ function comparisonFailure(error: unknown, name: string): EnsembleEvidence {
 
 /** The evidence of the running members for an epoch repair. */
 export async function runningMembers(
-  live: LiveOptions,
+  live: FoundTarget,
   examination: Examination,
   work: ReadOptions,
 ): Promise<RunningMembers> {
-  const { members } = (await observeTarget(live, work.signal)).overview
+  const { members } = (await observeFound(live, { signal: work.signal })).overview
   const zxids = members.filter(isInQuorum).flatMap(({ answer }) => answer?.zxid ?? [])
   return {
     epochs: zxids.map(epochOf),

@@ -1,7 +1,7 @@
 /* Selects the planner for a remedy, and checks what its plan discards against the other members. */
 
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
-import type { LiveOptions } from '../../../ensemble/observe-target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { LOSES_NOTHING } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Examination } from '../doctor/examine.ts'
@@ -53,7 +53,7 @@ export async function planOperation(
 }
 
 /** The check is imported only for a live ensemble, because nothing else in a repair needs the network. */
-async function loadLiveProof(live: LiveOptions | undefined, work: ReadOptions): Promise<EnsembleProof | undefined> {
+async function loadLiveProof(live: FoundTarget | undefined, work: ReadOptions): Promise<EnsembleProof | undefined> {
   if (live === undefined) return undefined
   const { ensembleProof } = await import('./ensemble-proof.ts')
   return ensembleProof(live, work)

@@ -74,7 +74,7 @@ function alternativeNotes(proposal: Proposal, { proposals }: Examination): reado
 }
 
 export function commandOf({ command }: Proposal, { live }: RepairOptions): string {
-  return command + (live === undefined ? '' : targetFlags(live))
+  return command + (live === undefined ? '' : targetFlags(live.target.given))
 }
 
 /** The facts that every plan of data repair records: the directory, and the start predicted before the repair. */

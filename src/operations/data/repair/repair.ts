@@ -14,7 +14,7 @@ import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { blankError, isBlank } from '../../../datadir/resolve/blank.ts'
 import { unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { findServerPaths } from '../../../datadir/startup/server-paths.ts'
-import type { LiveOptions } from '../../../ensemble/observe-target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { emptyPlan, idleChange, type Plan, refusal, refusedChange } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { releaseFor } from '../../config/lint.ts'
@@ -40,7 +40,7 @@ export interface RepairOptions extends ApplyOptions {
   /** Checks that the rest of the ensemble has the data. Without this check, discarded data counts as lost. */
   readonly proof?: EnsembleProof | undefined
   /** The running ensemble to query for that check. */
-  readonly live?: LiveOptions | undefined
+  readonly live?: FoundTarget | undefined
 }
 
 export interface RepairChange {
@@ -111,7 +111,7 @@ async function planRemedy(
 }
 
 async function queryRunningMembers(
-  live: LiveOptions | undefined,
+  live: FoundTarget | undefined,
   examination: Examination,
   work: ReadOptions,
 ): Promise<RunningMembers | undefined> {

@@ -1,4 +1,5 @@
 /* Observes the members for data.save-tree, and simulates a start on the files of one. */
+import { asLazy } from '../../../config/inventory/target.ts'
 import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { type MemberHost, memberHost } from '../../../ensemble/member-host.ts'
 import { observeFound } from '../../../ensemble/observe-target.ts'
@@ -33,7 +34,7 @@ export async function simulateStart(member: RunningMember, context: SaveContext)
   const { found, signal, progress } = context
   const config = survey!.files.config?.status === 'read' ? survey!.files.config.path : undefined
   try {
-    const selection = { ...found.target.selector, ids: [id] }
+    const selection = { target: asLazy(found), ids: [id] }
     const files =
       server?.exec == null
         ? { dir: used!.snapshots.path, logDir: used!.logs.path, config }

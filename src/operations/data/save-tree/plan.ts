@@ -7,7 +7,7 @@
 
 import { localServerOf } from '../../../datadir/local-server.ts'
 import type { SecretPrompt } from '../../../ensemble/inventory/password.ts'
-import { findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { LazyTarget } from '../../../ensemble/inventory/target.ts'
 import { type SessionAccess, sessionAccess } from '../../../ensemble/session.ts'
 import { isServing, maxFailedWrites, membersToSave, snapshotRefusal } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
@@ -41,7 +41,7 @@ export interface SaveOptions extends Omit<SaveContext, 'found'> {
   /** The data directory or zoo.cfg of a server on this machine. */
   readonly path: string | undefined
   readonly member: number | undefined
-  readonly live: LiveOptions
+  readonly live: LazyTarget
   readonly prompt: SecretPrompt
 }
 
@@ -55,12 +55,7 @@ export async function planSaveTree({ path, member: selectedId, live, prompt, ...
     const why = `no running server was found for ${path}. For one in a container or on another host, pass --ensemble and --member instead`
     return refusedChange(NO_STEPS, refusal('no-help', why))
   }
-  // Unless a flag names the ensemble, the local server's zoo.cfg lists the members.
-  const isEnsembleNamed = [live.ensemble, live.connect, live.inventory].some((flag) => flag !== undefined)
-  const context = {
-    ...work,
-    found: await findTarget({ ...live, config: isEnsembleNamed ? undefined : localServer?.config }),
-  }
+  const context = { ...work, found: await live.live() }
   const members = await observeMembers(context)
   const selectedMembers = selectMembers(members, selectedId, localServer, path)
 

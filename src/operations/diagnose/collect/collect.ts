@@ -8,7 +8,7 @@
 import { accessSync, constants, lstatSync, readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { TargetServer } from '../../../config/inventory/target.ts'
-import { findTarget, type Target } from '../../../ensemble/inventory/target.ts'
+import type { Target } from '../../../ensemble/inventory/target.ts'
 import { SUDO_EXEC } from '../../../ensemble/member-host.ts'
 import { putOwnFile } from '../../../io/replace-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
@@ -68,7 +68,7 @@ export async function collectBundle({
     throw new ZkopsError('usage', `invalid --since: ${new Date(since).toISOString()} is in the future`)
   }
   if (save !== undefined) checkArchivePath(save)
-  const { target } = await findTarget(live)
+  const { target } = live
   const ensemble = requireCollectableEnsemble(target)
 
   ensureWatchdog()
@@ -76,7 +76,7 @@ export async function collectBundle({
   registerTemporaryName(directory, save ?? ensemble)
   progress.start(`collecting from the members of ${ensemble}`, target.servers.length, 'items')
 
-  const surveyLimits = { timeoutMs: live.timeoutMs ?? SURVEY_TIMEOUT_MS, signal }
+  const surveyLimits = { timeoutMs: target.given.timeoutMs ?? SURVEY_TIMEOUT_MS, signal }
   // Run the health check before reading the logs, so that the logs cover the time of the check.
   const [health, ...surveys] = await Promise.all([
     checkLive(live, { usesExec: true }, signal),
@@ -85,7 +85,7 @@ export async function collectBundle({
   const surveyedMembers = surveys.map((member) => rejectDuplicateServer(member, surveys))
   const offsets = clockOffsets(surveyedMembers.map(({ survey }) => survey?.clock))
 
-  const timeoutMs = live.timeoutMs ?? LOGS_TIMEOUT_MS
+  const timeoutMs = target.given.timeoutMs ?? LOGS_TIMEOUT_MS
   const writer = bundleWriter(directory, surveys.flatMap(secretsOf))
   const request = { writer, sinceMs: since, logBytes: MAX_LOG_BYTES, timeoutMs, signal }
   let doneCount = 0

@@ -1,13 +1,13 @@
 /* Reads how far each member's files reach while there is no leader, because that decides the order of the starts. */
 
 import { lastZxidOf, withoutForeignData } from '../../../ensemble/election.ts'
-import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { ObservedState } from '../present.ts'
 
 interface ZxidRequest extends TaskContext {
-  readonly live: LiveOptions
+  readonly live: FoundTarget
   readonly observed: readonly ObservedState[]
   /** The members whose hosts have answered. */
   readonly ids: readonly number[]

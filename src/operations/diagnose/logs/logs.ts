@@ -1,7 +1,7 @@
 /* Prints and follows the server logs of an ensemble. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { findServers, type LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { TargetHosts } from '../../../config/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { scriptTimeoutMs } from '../../../net/remote/time-limit.ts'
@@ -16,7 +16,7 @@ import { type MemberLog, memberLog, type Selection } from './member-log.ts'
 import { mergeByTime } from './merge.ts'
 
 export interface LogsOptions extends Selection {
-  readonly live: LiveOptions
+  readonly target: TargetHosts
   /** Empty for all members that the target reaches. */
   readonly ids: readonly number[]
   readonly signal: AbortSignal
@@ -91,8 +91,8 @@ function createLinePrinter(options: LogsOptions): (batches: Batches) => Promise<
 }
 
 /** Selects the requested members and surveys their hosts. Throws `usage` for an unknown id or without host access. */
-async function surveyMembers({ live, ids, signal }: LogsOptions): Promise<readonly SurveyedMember[]> {
-  const { servers, source, connect } = await findServers(live)
+async function surveyMembers({ target, ids, signal }: LogsOptions): Promise<readonly SurveyedMember[]> {
+  const { servers, source, connect } = target
   const unknownId = ids.find((id) => !servers.some((server) => server.id === id))
   if (unknownId !== undefined && servers.length > 0) {
     throw new ZkopsError(

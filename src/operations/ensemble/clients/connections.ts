@@ -10,7 +10,7 @@ import {
   queryEnsemble,
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
-import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { readConnections } from '../../../net/observe/connections.ts'
@@ -19,7 +19,8 @@ import type { Finding } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
 
-export interface ConnectionsOptions extends LiveOptions {
+export interface ConnectionsOptions {
+  readonly live: FoundTarget
   /** The maximum number of clients to list. */
   readonly top: number
 }
@@ -73,7 +74,7 @@ export async function ensembleConnections(
   options: ConnectionsOptions,
   signal: AbortSignal,
 ): Promise<EnsembleConnections> {
-  const ensemble = await queryEnsemble(options, signal)
+  const ensemble = await queryEnsemble(options.live, signal)
   refuseKeeper(ensemble.members)
   const reports = await ensemble.all(readConnections)
   const limits = new Map(reports.map(({ member }) => [memberKey(member), parseConnectionLimit(member)]))

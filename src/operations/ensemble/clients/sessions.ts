@@ -22,7 +22,7 @@ import {
   queryEnsemble,
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
-import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { type LiveContext, prefixChroot } from '../../../ensemble/session.ts'
@@ -38,7 +38,8 @@ import { noZnode, readOnlyFinding } from '../../../znodes/live/znode.ts'
 import { type SessionInfo, sessionsOf } from './session-info.ts'
 import { type SessionSample, sampleSessions } from './session-sample.ts'
 
-export interface SessionsOptions extends LiveOptions {
+export interface SessionsOptions {
+  readonly live: FoundTarget
   /** Send `dump`, or its AdminServer equivalent, to one member. */
   readonly heavy: boolean
   /** List only the session that owns this ephemeral znode. Relative to the chroot. */
@@ -80,7 +81,7 @@ export interface EnsembleSessions extends EnsembleSample {
 /** Throws as findTarget does. A path adds `input.no-znode` and, without `heavy`, the errors of withLiveSession. */
 export async function ensembleSessions(options: SessionsOptions, context: LiveContext): Promise<EnsembleSessions> {
   if (options.path !== undefined) checkPath(options.path)
-  const ensemble = await queryEnsemble(options, context.signal)
+  const ensemble = await queryEnsemble(options.live, context.signal)
   refuseKeeper(ensemble.members)
   const sample = await sampleSessions(ensemble, options.heavy)
   const { reports, dumpAttempt } = sample
@@ -182,7 +183,7 @@ async function ownerOf(
   for (const [owner, paths] of dump?.ephemerals ?? []) {
     if (paths.includes(serverPath)) return { path, kind: 'ephemeral', owner }
   }
-  return withConnection(options, { ...context, readOnly: true }, async ({ read, isStale }) => {
+  return withConnection(options.live, { ...context, readOnly: true }, async ({ read, isStale }) => {
     const stat = await read((session) => session.exists(serverPath))
     if (isStale()) warn(readOnlyFinding().message)
     if (stat === null) throw noZnode(path)

@@ -14,7 +14,7 @@ import {
   queryEnsemble,
   unreportedFindings,
 } from '../../../ensemble/clients/query-all.ts'
-import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import type { EnsembleSample } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { withRemedies } from '../../../ensemble/remedies.ts'
@@ -28,7 +28,8 @@ import type { Count } from '../../../support/json-types.ts'
 import { checkPath } from '../../../support/znode-path.ts'
 import { sessionsOf } from './session-info.ts'
 
-export interface WatchesOptions extends LiveOptions {
+export interface WatchesOptions {
+  readonly live: FoundTarget
   /** Send `wchp`, or its AdminServer equivalent, to every member. */
   readonly heavy: boolean
   /** List only the watches on this znode. Relative to the chroot. Requires `heavy`. */
@@ -89,7 +90,7 @@ export interface EnsembleWatches extends EnsembleSample {
 export async function ensembleWatches(options: WatchesOptions, signal: AbortSignal): Promise<EnsembleWatches> {
   const { path, heavy, top } = options
   if (path !== undefined) checkPath(path)
-  const ensemble = await queryEnsemble(options, signal)
+  const ensemble = await queryEnsemble(options.live, signal)
   refuseKeeper(ensemble.members)
   const summaries = await ensemble.all(readWatchSummary)
   const serverPath = path === undefined ? undefined : prefixChroot(ensemble.target.chroot, path)

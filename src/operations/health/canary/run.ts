@@ -11,7 +11,7 @@
  */
 
 import { assessEnsemble } from '../../../ensemble/assess.ts'
-import { findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { withRemedies } from '../../../ensemble/remedies.ts'
 import { type LiveContext, prefixChroot, sessionAccess } from '../../../ensemble/session.ts'
@@ -33,7 +33,8 @@ import { type CanaryMember, canaryMember } from './member-result.ts'
 import { canaryParent } from './parent.ts'
 import { withRouteFault } from './trial.ts'
 
-export interface CanaryOptions extends LiveOptions, LimitFlags {
+export interface CanaryOptions extends LimitFlags {
+  readonly live: FoundTarget
   /** Relative to the chroot. An existing znode is used as it is; a missing one is created and deleted afterwards. */
   readonly parent: string
   /** The number of rounds per member, evaluated by percentiles. Undefined for a single round. */
@@ -58,7 +59,7 @@ export interface CanaryResult extends Pick<HealthResult, 'ensemble' | 'at' | 'to
 /** Throws `usage.*`, `input.*` and `environment.native-client`. Member failures are part of the result. */
 export async function runCanary(options: CanaryOptions, { prompt, signal }: LiveContext): Promise<CanaryResult> {
   checkPath(options.parent)
-  const foundTarget = await findTarget(options)
+  const foundTarget = options.live
   const { target } = foundTarget
   const limits = canaryLimits(target.thresholds, options)
   const { timeoutMs } = target

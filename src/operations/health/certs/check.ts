@@ -6,11 +6,12 @@
  *   3. Check validity dates, host names and trust, and compare the served certificates with the stored ones.
  */
 
+import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
 import { type CertificateView, certificateView } from '../../../config/security/certificate.ts'
 import type { MemberStore } from '../../../config/security/store.ts'
 import { tlsMaterial } from '../../../ensemble/access.ts'
 import { passwordIn } from '../../../ensemble/inventory/password.ts'
-import { type FoundTarget, findTarget, type LiveOptions, tlsOfFlags } from '../../../ensemble/inventory/target.ts'
+import { type FoundTarget, tlsOfFlags } from '../../../ensemble/inventory/target.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { callerOf } from '../../../ensemble/security/caller.ts'
@@ -23,8 +24,12 @@ import { judgeCertificates } from './judge.ts'
 import { readMembers } from './members.ts'
 import { type MemberFiles, type TlsPort, tlsPorts } from './sources.ts'
 
-export interface CertsOptions extends LiveOptions {
-  /** Certificates, stores, configurations or directories. Ports are then checked only if a flag selects an ensemble. */
+export interface CertsOptions {
+  /** Null if only files are to be checked. */
+  readonly live: FoundTarget | null
+  /** The TLS flags, which apply to the files if there is no ensemble. */
+  readonly credentials: CredentialOptions
+  /** Certificates, stores, configurations or directories. */
   readonly files: readonly string[]
   /** Opens the stores in `files`. */
   readonly storePasswordFile?: string | undefined
@@ -83,12 +88,12 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
   const { files, storePasswordFile, quorumTls, signal } = options
   const password = storePasswordFile === undefined ? undefined : passwordIn(storePasswordFile)
   const { configs: configPaths, given } = readGivenFiles(files, password)
-  const foundTarget = await liveTarget(options)
+  const foundTarget = options.live
   const target = foundTarget?.target ?? null
   const { members, unread, release } = await readMembers(configPaths, foundTarget, signal)
   const configs = members.map(({ config }) => config)
 
-  const material = await tlsMaterial(target === null ? await tlsOfFlags(options) : target.tls)
+  const material = await tlsMaterial(target === null ? await tlsOfFlags(options.credentials) : target.tls)
   const portsToProbe = target === null ? [] : tlsPorts(target, configs, quorumTls)
   const ports = target === null ? [] : await probePorts(portsToProbe, target, material, signal)
 
@@ -141,13 +146,6 @@ async function probePorts(
 
 const hasElectionPort = (ports: readonly TlsPort[], id: number): boolean =>
   ports.some(({ member, kind }) => member === id && kind === 'election')
-
-/** Null if only files are to be checked: some were passed, and no flag selects an ensemble. */
-async function liveTarget(options: CertsOptions): Promise<FoundTarget | null> {
-  const { files, ensemble, connect, config, inventory } = options
-  const hasTargetFlag = [ensemble, connect, config, inventory].some((flag) => flag !== undefined)
-  return files.length > 0 && !hasTargetFlag ? null : findTarget(options)
-}
 
 function statusOf(
   findings: readonly Finding[],

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type FoundTarget, findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { observeFound, targetName } from '../../../ensemble/observe-target.ts'
 import { memberKey, type Overview } from '../../../ensemble/overview.ts'
 import type { TrendPoint } from '../../../ensemble/state/state.ts'
@@ -18,7 +18,8 @@ import { clientCertificates } from '../certs/validity.ts'
 import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './inputs.ts'
 import { treeForecasts } from './of-tree.ts'
 
-export interface MembersOptions extends LiveOptions {
+export interface MembersOptions {
+  readonly live: FoundTarget
   readonly state: string | undefined
   /** The time between two samples. If undefined, samples are taken only if there is no state to compare with. */
   readonly intervalMs: number | undefined
@@ -36,7 +37,7 @@ const DEFAULT_INTERVAL_MS = 10_000
 /** Returns the inputs of the possible forecasts as `given`, and the others as `unseen`. Throws `usage.*`, `input.*`. */
 export async function fromMembers(options: MembersOptions): Promise<MemberInputs> {
   const { intervalMs, signal } = options
-  const foundTarget = await findTarget(options)
+  const foundTarget = options.live
   const history = intervalMs === undefined ? await readHistory(foundTarget, options.state) : []
   const kind = history.length > 0 ? 'state' : 'samples'
   const points = [...history]

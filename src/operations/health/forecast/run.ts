@@ -1,7 +1,6 @@
 /* health forecast: predicts when resources and counters will run out at the observed rate. */
 
 import { withRemedies } from '../../../ensemble/remedies.ts'
-import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { FORECAST_REMEDIES } from './findings.ts'
 import { type DayThresholds, type ForecastResult, findingsOf, forecastOf, statusOf } from './forecast.ts'
@@ -9,15 +8,16 @@ import type { DirectoryOptions } from './from-directory.ts'
 import type { MembersOptions } from './from-members.ts'
 import type { ForecastInputs } from './inputs.ts'
 
-export interface ForecastOptions extends DirectoryOptions, Omit<MembersOptions, 'signal'> {
+export interface ForecastOptions extends DirectoryOptions, Omit<MembersOptions, 'signal' | 'live'> {
+  /** Undefined selects the data directory. */
+  readonly live: MembersOptions['live'] | undefined
   readonly days: DayThresholds
 }
 
 /** Uses the data directory if one is given, and otherwise the running members. Throws `usage.*` and `input.*`. */
 export async function forecast(options: ForecastOptions): Promise<ForecastResult> {
-  const { directory } = options
-  if (directory !== undefined) {
-    rejectLiveFlags(options)
+  const { directory = null, live } = options
+  if (live === undefined) {
     const { fromDirectory } = await import('./from-directory.ts')
     const forecastInputs = await fromDirectory(options, Date.now())
     // Certificates are found through the configuration file.
@@ -25,17 +25,8 @@ export async function forecast(options: ForecastOptions): Promise<ForecastResult
     return resultOf(forecastInputs, { ensemble: null, directory, kind: 'directory', flags }, options.days)
   }
   const { fromMembers } = await import('./from-members.ts')
-  const { ensemble, kind, flags, ...inputs } = await fromMembers(options)
+  const { ensemble, kind, flags, ...inputs } = await fromMembers({ ...options, live })
   return resultOf(inputs, { ensemble, directory: null, kind, flags }, options.days)
-}
-
-function rejectLiveFlags({ ensemble, connect, inventory, state, intervalMs }: ForecastOptions): void {
-  const targetOptions = Object.entries({ ensemble, connect, inventory, state, interval: intervalMs })
-  const given = targetOptions.find(([, value]) => value !== undefined)
-  if (given === undefined) return
-  throw new ZkopsError('usage', `--${given[0]} applies to running members and cannot be used with a directory`, {
-    hint: 'Pass either the directory or the flag.',
-  })
 }
 
 interface Subject extends Pick<ForecastResult, 'ensemble' | 'directory'> {

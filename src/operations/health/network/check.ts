@@ -10,18 +10,21 @@
  * The check changes nothing, but each handshake adds lines to the server log (docs/network.md).
  */
 
-import { findTarget } from '../../../ensemble/inventory/target.ts'
+import { type Target, targetFlags } from '../../../config/inventory/target.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { HERE, type JudgedLink, type NetworkMember } from '../../../ensemble/network/model.ts'
-import { type LiveOptions, observeFound, targetName } from '../../../ensemble/observe-target.ts'
+import { observeFound, targetName } from '../../../ensemble/observe-target.ts'
 import { CUT_OFF, isCutOff } from '../../../ensemble/outage.ts'
 import { memberKey, type Overview } from '../../../ensemble/overview.ts'
 import { interrupted } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { hostAddressText } from '../../../support/host-address.ts'
+import { unbracketed } from '../../../support/host-port.ts'
 import type { HealthResult } from '../check.ts'
 import { networkFinding } from './findings.ts'
 import { judgeLinks } from './judge.ts'
 import { type ComparedName, compareNames } from './names.ts'
-import { planProbes } from './probe-plan.ts'
+import { type ProbePlan, planProbes } from './probe-plan.ts'
 import { probeFromAllHosts, reachedNothing } from './probes.ts'
 
 export interface NetworkView {
@@ -42,14 +45,15 @@ export interface NetworkCheck extends Pick<HealthResult, 'ensemble' | 'at' | 'to
   readonly names: readonly ComparedName[]
 }
 
-export interface NetworkOptions extends LiveOptions {
+export interface NetworkOptions {
+  readonly live: FoundTarget
   /** Run no commands on the members. */
   readonly localOnly: boolean
 }
 
 export async function checkNetwork(options: NetworkOptions, signal: AbortSignal): Promise<NetworkCheck> {
   const startedAt = performance.now()
-  const foundTarget = await findTarget(options)
+  const foundTarget = options.live
   const { overview } = await observeFound(foundTarget, { observers: true, signal })
   const plan = await planProbes(overview, foundTarget.target, options.localOnly, signal)
   const { members, direct, names } = plan
@@ -76,6 +80,7 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
     ...nameReport.findings.map((finding) => asCause(finding, linkReport.links)),
     ...linkReport.findings,
     ...viewFindings(probes.map(({ view }) => view)),
+    ...unprobedMembers(plan, foundTarget.target),
     ...unknownPorts(members),
     ...unknownObserverMasters(members),
     ...foundTarget.findings,
@@ -106,6 +111,21 @@ function asCause(finding: Finding, links: readonly JudgedLink[]): Finding {
     ({ from, host, verdict }) => from !== HERE && host === finding.evidence?.name && verdict === 'fault',
   )
   return finding.code === 'network.names-differ' && fails ? { ...finding, severity: 'error' } : finding
+}
+
+/** If no member runs probes, `viewFindings` says so. */
+function unprobedMembers({ members, probingServers }: ProbePlan, target: Target): readonly Finding[] {
+  const unprobed = target.servers.filter(({ id, exec }) => exec === null && members.some((member) => member.id === id))
+  if (probingServers.length === 0 || unprobed.length === 0) return []
+  const ids = unprobed.map(({ id }) => id)
+  const names = ids.map((id) => `server ${id}`).join(' and ')
+  const message = `connections from ${names} were not tested, because zkops cannot run commands there`
+  const connect = hostAddressText({ scheme: 'ssh', host: unbracketed(unprobed[0]!.host) })
+  const remedy =
+    target.source.kind === 'inventory'
+      ? `Set exec for every server in ${target.source.file}.`
+      : `Run: zkops health network${targetFlags({ ...target.given, connect, sudo: true })}`
+  return [networkFinding('network.not-checked', 'info', message, { evidence: { members: ids }, remedy })]
 }
 
 function viewFindings(views: readonly NetworkView[]): readonly Finding[] {

@@ -94,6 +94,13 @@ export const NETWORK_FINDINGS = {
     remedy: 'Set exec for the servers in zkops.yaml, such as ssh {host}, so that each member tests the others.',
     source: 'zkops help inventory',
   },
+  'network.not-checked': {
+    summary: 'The connections from some members were not tested.',
+    cause: 'zkops has no access to the hosts of these members, so a firewall between them would not be found.',
+    evidence: 'The members.',
+    remedy: 'Run the check with the address of a member, such as --connect ssh://HOST --sudo.',
+    source: 'zkops help network',
+  },
   'network.ports-unknown': {
     summary: 'The quorum and election ports of a member, or the port of its observer masters, are unknown.',
     cause:

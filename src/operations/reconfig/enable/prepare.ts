@@ -1,6 +1,6 @@
 /* `reconfig enable`: surveys the members, then plans one rolling restart or, without an executor, the manual steps. */
 
-import { findTargetToChange } from '../../../change/ensemble/maintenance.ts'
+import { withWindowFinding } from '../../../change/ensemble/maintenance.ts'
 import { observerOf } from '../../../change/restart/observer.ts'
 import { refusalOf } from '../../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
@@ -47,7 +47,7 @@ export async function prepareEnable(
   context: TaskContext,
   prompt: SecretPrompt,
 ): Promise<PreparedEnable> {
-  const found = await findTargetToChange(options.live)
+  const found = await withWindowFinding(options.live)
   const { target } = found
   const view = (await observerOf(found, context.signal)).first
   if (view.overview.members.every(({ answer }) => answer === null)) {

@@ -6,20 +6,21 @@
 import { existsSync } from 'node:fs'
 import { type Connection, withConnection } from '../../../change/znodes/connection.ts'
 import { readStats } from '../../../change/znodes/read.ts'
-import type { LiveContext, LiveOptions } from '../../../ensemble/session.ts'
+import type { LazyTarget } from '../../../ensemble/inventory/target.ts'
+import type { LiveContext } from '../../../ensemble/session.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { warn } from '../../../support/warn.ts'
 import { isWithin, parentPath } from '../../../support/znode-path.ts'
 import type { PreparedZnodes } from '../change/prepare.ts'
 import { NO_ZNODE_CHANGES } from '../change/prepare.ts'
-import { liveOptionsFor } from '../diff/sides.ts'
 import { planSubtree, type SubtreeOptions, type SubtreeSource } from '../subtree.ts'
 import { type DownloadOptions, planDownload } from './download.ts'
 import { fileSource, znodeSource } from './sources.ts'
 
 export interface CopyOptions extends DownloadOptions, Omit<SubtreeOptions, 'path'> {
-  readonly live: LiveOptions
+  /** The ensembles of `source` and `target`. That of a local path is not used. */
+  readonly ensembles: Readonly<Record<'source' | 'target', LazyTarget>>
   readonly context: LiveContext
 }
 
@@ -69,18 +70,18 @@ function withCopyBetweenEnsembles<T>(options: CopyOptions, work: Work<T>): Promi
   )
 }
 
-function withSourceConnection<T>(
-  { source, live, context }: CopyOptions,
+async function withSourceConnection<T>(
+  { ensembles, context }: CopyOptions,
   use: (from: Connection) => Promise<T>,
 ): Promise<T> {
-  return withConnection(liveOptionsFor(source.ensemble!, live), { ...context, readOnly: true }, use)
+  return withConnection(await ensembles.source.live(), { ...context, readOnly: true }, use)
 }
 
-function withTargetConnection<T>(
-  { target, live, context }: CopyOptions,
+async function withTargetConnection<T>(
+  { ensembles, context }: CopyOptions,
   use: (to: Connection) => Promise<T>,
 ): Promise<T> {
-  return withConnection(liveOptionsFor(target.ensemble!, live), context, use)
+  return withConnection(await ensembles.target.live(), context, use)
 }
 
 function planWrites(to: Connection, source: SubtreeSource, options: CopyOptions): Promise<PreparedZnodes> {

@@ -1,6 +1,8 @@
 /* Compares the content of two subtrees: values, ACLs and types. Versions, zxids and times are ignored. */
 
+import type { LazyTarget } from '../../../config/inventory/target.ts'
 import type { OpenTreeOptions } from '../../../datadir/read/open-tree.ts'
+import type { TreeEnsemble } from '../../../input/open.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
@@ -8,7 +10,7 @@ import type { PointInTime } from '../../../support/point-in-time.ts'
 import { isWithin } from '../../../support/znode-path.ts'
 import type { ZnodeRecord } from '../../../znodes/stream/record.ts'
 import { Comparison } from './comparison.ts'
-import { kindOf, liveOptionsFor, type Side, type SideKind, type SideOptions, withSide } from './sides.ts'
+import { kindOf, type Side, type SideKind, type SideOptions, withSide } from './sides.ts'
 
 export type DiffField = 'data' | 'acl' | 'type'
 
@@ -47,6 +49,8 @@ export interface ZnodeDiffResult {
 
 export interface SideRequest {
   readonly location: string
+  /** The ensemble that `location` names, if it names one. */
+  readonly target: LazyTarget
   readonly at: PointInTime | undefined
   readonly logDir: string | undefined
 }
@@ -55,7 +59,9 @@ export interface DiffOptions extends SideOptions, Pick<OpenTreeOptions, 'juteMax
   readonly a: SideRequest
   readonly b: SideRequest
   /** Defaults for each directory side that does not specify its own options. */
-  readonly shared: Omit<SideRequest, 'location'>
+  readonly shared: Pick<SideRequest, 'at' | 'logDir'>
+  /** The ensemble whose settings apply to a directory. */
+  readonly live: TreeEnsemble
   readonly path: string | undefined
   readonly pathB: string | undefined
   readonly skipsEphemerals?: boolean
@@ -102,9 +108,9 @@ function withBothSides<T>(
   options: DiffOptions,
   work: (firstSide: Side, secondSide: Side) => Promise<T>,
 ): Promise<T> {
-  return withSide(first.kind, treeOptions(first, options), options, (firstSide) => {
+  return withSide(first, treeOptions(first, options), options, (firstSide) => {
     const secondTree = treeOptions(second, options, firstSide.chroot)
-    return withSide(second.kind, secondTree, options, (secondSide) => work(firstSide, secondSide))
+    return withSide(second, secondTree, options, (secondSide) => work(firstSide, secondSide))
   })
 }
 
@@ -115,18 +121,11 @@ function treeOptions(request: SideRequest, options: DiffOptions, chroot?: Side['
     location,
     at: at === undefined ? undefined : { ...at, chroot },
     logDir,
-    live: ensembleForDirectories(options),
+    live: options.live,
     juteMaxbuffer,
     progress,
     signal,
   }
-}
-
-/** Unless an ensemble is selected explicitly, a side of the form `live:NAME` selects it for opening a directory too. */
-function ensembleForDirectories({ a, b, live }: DiffOptions): DiffOptions['live'] {
-  if (live.ensemble !== undefined) return live
-  const namedSide = [a, b].find(({ location }) => /^live:[^:]+$/.test(location))
-  return namedSide === undefined ? live : liveOptionsFor(namedSide.location, live)
 }
 
 function compareSides(a: Side, b: Side, options: DiffOptions): Promise<ZnodeDiffResult> {

@@ -4,8 +4,10 @@ import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { type Connection, withConnection } from '../../../change/znodes/connection.ts'
 import { rebase } from '../../../change/znodes/model.ts'
+import { CLIENT_ADDRESS } from '../../../config/inventory/connect.ts'
+import type { LazyTarget } from '../../../ensemble/inventory/target.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
-import { type LiveContext, type LiveOptions, prefixChroot } from '../../../ensemble/session.ts'
+import { type LiveContext, prefixChroot } from '../../../ensemble/session.ts'
 import { openInput, type TreeOptions } from '../../../input/open.ts'
 import { isRepositoryPath } from '../../../input/repository.ts'
 import { fileError, isCode, ZkopsError } from '../../../support/errors.ts'
@@ -37,17 +39,14 @@ export interface Side {
 }
 
 export interface SideOptions extends LiveContext, Pick<TreeOptions, 'repository'> {
-  readonly live: LiveOptions
   readonly rate: number | undefined
   readonly edited: boolean
 }
 
-const ADDRESS = /^[\w.[\]:-]+:\d+([,/]|$)/
-
 /** Detects the kind of a side from its syntax, or else from the file. Throws `input.*` if the file is missing. */
 export async function kindOf(location: string): Promise<SideKind> {
   if (location === 'live' || isHostAddress(location) || location.startsWith('live:')) return 'live'
-  if (ADDRESS.test(location) && !existsSync(location)) return 'live'
+  if (CLIENT_ADDRESS.test(location) && !existsSync(location)) return 'live'
   if (isRepositoryPath(location)) return 'directory'
 
   const hint = 'Each side is "live", an export file or a data directory. Select the subtree with --path.'
@@ -69,24 +68,9 @@ async function* rebaseRecords(
   }
 }
 
-/** Replaces the selected ensemble with the name or address in `location`. A plain `live` keeps the selection. */
-export function liveOptionsFor(location: string, live: LiveOptions): LiveOptions {
-  if (location === 'live') return live
-  const name = location.replace(/^live:/, '')
-  const selection = ADDRESS.test(name) || isHostAddress(name) ? { connect: name } : { ensemble: name }
-  return {
-    ...live,
-    ensemble: undefined,
-    connect: undefined,
-    config: undefined,
-    sudo: live.sudo && isHostAddress(name),
-    ...selection,
-  }
-}
-
 /** Opens a side and runs `work` on it. The connection to an ensemble lasts only until `work` has finished. */
 export async function withSide<T>(
-  kind: SideKind,
+  { kind, target }: { readonly kind: SideKind; readonly target: LazyTarget },
   treeOptions: TreeOptions & { readonly location: string },
   options: SideOptions,
   work: (side: Side) => Promise<T>,
@@ -94,7 +78,7 @@ export async function withSide<T>(
   const { location: name } = treeOptions
   if (kind === 'directory') return work(await openDirectorySide(treeOptions, options))
   if (kind === 'export') return work(await openExportSide(name, options))
-  return withConnection(liveOptionsFor(name, options.live), { ...options, readOnly: true }, (connection) =>
+  return withConnection(await target.live(), { ...options, readOnly: true }, (connection) =>
     work(liveSide(connection, options)),
   )
 }

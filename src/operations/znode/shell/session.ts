@@ -1,7 +1,9 @@
 /* The one session of "zkops shell", which all its commands share. */
+
 import { identityText } from '../../../change/znodes/acl.ts'
 import { shareConnection } from '../../../change/znodes/connection.ts'
-import type { LiveContext, LiveOptions } from '../../../ensemble/session.ts'
+import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
+import type { LiveContext } from '../../../ensemble/session.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { treeReads } from '../../../znodes/live/reads.ts'
 import { liveTree } from '../../../znodes/live/source.ts'
@@ -15,8 +17,8 @@ export interface ShellSession {
 }
 
 /** Throws as `withLiveSession` does. */
-export async function openShellSession(options: LiveOptions, context: LiveContext): Promise<ShellSession> {
-  const { connection, close } = await shareConnection(options, context)
+export async function openShellSession(found: FoundTarget, context: LiveContext): Promise<ShellSession> {
+  const { connection, close } = await shareConnection(found, context)
   return {
     tree: liveTree({ ...connection, session: treeReads(connection) }, noProgress),
     async identities() {

@@ -56,7 +56,7 @@ export class Operator {
 
   /** Returns why the backup failed, if it did. */
   create(directory: string, writesLeft?: number): Promise<string | undefined> {
-    const options = { ...context, repository, directory, logDir: directory, live: {} }
+    const options = { ...context, repository, directory, logDir: directory }
     return outcome(async () => this.#firstError((await createBackup(options)).findings), writesLeft)
   }
 

@@ -1,4 +1,5 @@
 /* The operations of zkops that the operator consults. */
+
 import { join } from 'node:path'
 import { compareData } from '../../../../src/operations/data/compare.ts'
 import { readMemberTree } from '../../../../src/operations/data/member-tree.ts'
@@ -6,6 +7,7 @@ import { compareWithServer, type ServerTree } from '../../../../src/operations/d
 import { membersAgree } from '../../../../src/operations/data/snapshot-sync.ts'
 import { findDivergence } from '../../../../src/operations/ensemble/divergence.ts'
 import { noProgress } from '../../../../src/support/progress.ts'
+import { findTarget } from '../../cli/target.ts'
 import type { Tree } from './ensemble.ts'
 import type { Advisor } from './operator.ts'
 import { childrenOf, statOf } from './sessions.ts'
@@ -27,7 +29,8 @@ function serverOf(tree: Tree): ServerTree {
 export const ZKOPS: Advisor = {
   compare: (directories) => compareData({ ...options, directories, trees: false }),
   agree: membersAgree,
-  divergence: (connect, trees) => findDivergence({ connect }, options.signal, trees ? {} : undefined),
+  divergence: async (connect, trees) =>
+    findDivergence(await findTarget({ connect }), options.signal, trees ? {} : undefined),
   // The znodes come from the model's leader instead of a session.
   async mayResync(directory, leader) {
     const files = join(directory, 'version-2')

@@ -8,7 +8,7 @@ import { noProgress } from '../../../../src/support/progress.ts'
 import { expectValid } from '../../../helpers/assertions/schema.ts'
 import { create, log, writeOldFile } from '../../../helpers/builders/log.ts'
 import { BASE, node, snapshot } from '../../../helpers/builders/snapshot.ts'
-import { ROOT } from '../../../helpers/cli/run.ts'
+import { ROOT, zkops } from '../../../helpers/cli/run.ts'
 
 const DAY = 86_400_000n
 const START = 1_790_000_000_000n
@@ -117,11 +117,8 @@ test('uses the newest intact snapshot if a log is damaged, and rejects --connect
   writeOldFile(file, Buffer.alloc(100, 7))
   const { forecasts } = await look(folder)
   expect(of(forecasts, 'sequence')).toMatchObject({ subject: '/queue', value: 2000 })
-  const options = { juteMaxbuffer: 1 << 20, state: undefined, intervalMs: undefined, connect: 'zk1:2181' }
-  const more = { days: { warn: 30, critical: 7 }, signal: new AbortController().signal, progress: noProgress }
-  await expect(forecast({ directory: folder, ...options, ...more })).rejects.toThrow(
-    '--connect applies to running members',
-  )
+  const { exitCode, stderr } = await zkops(['health', 'forecast', folder, '--connect', 'zk1:2181'])
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--connect applies to running members')])
 })
 
 test('an empty directory gives only a disk forecast', async () => {

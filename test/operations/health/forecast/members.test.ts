@@ -6,6 +6,7 @@ import type { Overview } from '../../../../src/ensemble/overview.ts'
 import { type HealthState, type TrendPoint, writeHealthState } from '../../../../src/ensemble/state/state.ts'
 import { nextTrend } from '../../../../src/ensemble/state/trend.ts'
 import { fromMembers } from '../../../../src/operations/health/forecast/from-members.ts'
+import { findTarget } from '../../../helpers/cli/target.ts'
 import { fakeMember, fakeResponses } from '../../../helpers/mocks/fake-member.ts'
 
 const HOUR = 3_600_000
@@ -33,8 +34,13 @@ function state(target: string, trend: readonly TrendPoint[]): Omit<HealthState, 
   return { target, at, leader: 1, leaderChanges: [], voters: 1, members: {}, places: {}, breaches: {}, trend }
 }
 
-const look = (connect: string, file: string | undefined, intervalMs?: number) =>
-  fromMembers({ connect, timeoutMs: 2000, state: file, intervalMs, signal: new AbortController().signal })
+const look = async (connect: string, file: string | undefined, intervalMs?: number) =>
+  fromMembers({
+    live: await findTarget({ connect, timeoutMs: 2000 }),
+    state: file,
+    intervalMs,
+    signal: new AbortController().signal,
+  })
 
 describe('from the state file', () => {
   test('a tree and a zxid that grew for days', { tags: ['slow'] }, async () => {

@@ -4,27 +4,48 @@
  * credentials.
  */
 
-import { baseOfConnect, baseOfEnsemble, type TargetBase } from '../../config/inventory/build-target.ts'
-import { selectTargetSource } from '../../config/inventory/select-source.ts'
-import type { LiveOptions } from '../../config/inventory/target.ts'
-import { ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
-import { withPaths } from './absolute-paths.ts'
-import { findInventory, INVENTORY_NAME } from './find.ts'
-import { withPinnedScope } from './pin-scope.ts'
-import type { Inventory } from './read.ts'
-import type { SearchContext } from './search-context.ts'
-
-export class NoTargetError extends ZkopsError {}
+import { baseOfConnect, baseOfEnsemble, type TargetBase } from '../config/inventory/build-target.ts'
+import { type LiveOptions, NoTargetError } from '../config/inventory/target.ts'
+import { withPaths } from '../ensemble/inventory/absolute-paths.ts'
+import { findInventory, INVENTORY_NAME } from '../ensemble/inventory/find.ts'
+import { withPinnedScope } from '../ensemble/inventory/pin-scope.ts'
+import type { Inventory } from '../ensemble/inventory/read.ts'
+import type { SearchContext } from '../ensemble/inventory/search-context.ts'
+import { ZkopsError } from '../support/errors.ts'
+import type { Finding } from '../support/finding.ts'
+import { selectTargetSource, withTargetVariables } from './select.ts'
 
 /** The servers and settings of the selected source, before flags and environment variables are applied. */
-interface FoundBase {
+interface ReadSource {
   readonly base: TargetBase
   readonly findings: readonly Finding[]
   readonly isSandbox?: boolean
 }
 
+export interface FoundBase extends ReadSource {
+  /** The value of --connect, or of the variable that stands for it. */
+  readonly connect: string | undefined
+  /** The environment variable that has selected the source. */
+  readonly variable: 'ZKOPS_CONNECT' | 'ZKOPS_ENSEMBLE' | undefined
+}
+
+/** Whether the source can be read without asking a host. Throws `usage` and `refused.foreign-inventory`. */
+export function isListed(options: LiveOptions, search: SearchContext): boolean {
+  const selection = selectTargetSource(options, search.environment)
+  if (options.sudo || selection.kind === 'host') return false
+  const isDefault = selection.kind === 'ensemble' && selection.name === null && options.inventory === undefined
+  return !isDefault || findInventory(search) !== undefined
+}
+
+/** Throws `usage.*`, `input.*` and `server.refused`. */
 export async function findBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+  const source = await readSource(options, search)
+  const { connect, ensemble } = withTargetVariables(options, search.environment)
+  if (connect !== options.connect) return { ...source, connect, variable: 'ZKOPS_CONNECT' }
+  return { ...source, connect, variable: ensemble === options.ensemble ? undefined : 'ZKOPS_ENSEMBLE' }
+}
+
+async function readSource(options: LiveOptions, search: SearchContext): Promise<ReadSource> {
   const foundBase = await selectedBase(options, search)
   if (!options.sudo || foundBase.base.source.kind === 'host') {
     return { ...foundBase, base: await withPinnedScope(foundBase.base) }
@@ -35,29 +56,29 @@ export async function findBase(options: LiveOptions, search: SearchContext): Pro
 }
 
 /** The readers are imported lazily, so that a check with --connect starts quickly. */
-async function selectedBase(options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+async function selectedBase(options: LiveOptions, search: SearchContext): Promise<ReadSource> {
   const choice = selectTargetSource(options, search.environment)
   if (choice.kind === 'connect') return { base: baseOfConnect(choice.connect), findings: [] }
   if (choice.kind === 'host') {
-    const { baseOfAddress } = await import('../discovery/discover.ts')
+    const { baseOfAddress } = await import('../ensemble/discovery/discover.ts')
     return { base: await baseOfAddress(choice.address, options), findings: [] }
   }
   if (choice.kind === 'ensemble') return ensembleBase(choice.name, options, search)
   const [{ readMember }, { baseOfConfig }] = await Promise.all([
-    import('../../config/files/read-member.ts'),
-    import('../../config/inventory/from-config.ts'),
+    import('../config/files/read-member.ts'),
+    import('../config/inventory/from-config.ts'),
   ])
   return { base: baseOfConfig(readMember(choice.file).member), findings: [] }
 }
 
-async function ensembleBase(name: string | null, options: LiveOptions, search: SearchContext): Promise<FoundBase> {
+async function ensembleBase(name: string | null, options: LiveOptions, search: SearchContext): Promise<ReadSource> {
   const explicitFile = options.inventory
   const file = explicitFile ?? findInventory(search)
   if (file === undefined && name === null) return hostBase(options, search)
   const inventory = file === undefined ? undefined : await loadInventory(file)
   const mayBeSandbox = name !== null && explicitFile === undefined && !inventory?.names.includes(name)
   if (mayBeSandbox) {
-    const { sandboxEnsemble } = await import('./sandbox-ensemble.ts')
+    const { sandboxEnsemble } = await import('../ensemble/inventory/sandbox-ensemble.ts')
     const sandbox = await sandboxEnsemble(name)
     if (sandbox !== undefined) {
       return { base: baseOfEnsemble(sandbox.file, sandbox.ensemble), findings: [], isSandbox: true }
@@ -72,9 +93,9 @@ async function ensembleBase(name: string | null, options: LiveOptions, search: S
   return { base: withPaths(base, file, search.home), findings: inventory.findings }
 }
 
-async function hostBase(options: LiveOptions, { environment }: SearchContext): Promise<FoundBase> {
+async function hostBase(options: LiveOptions, { environment }: SearchContext): Promise<ReadSource> {
   if (!environment.ZKOPS_NO_LOCAL) {
-    const { baseOfThisHost } = await import('../discovery/discover.ts')
+    const { baseOfThisHost } = await import('../ensemble/discovery/discover.ts')
     const base = await baseOfThisHost(options)
     if (base !== undefined) return { base, findings: [] }
   }
@@ -87,6 +108,6 @@ async function hostBase(options: LiveOptions, { environment }: SearchContext): P
 }
 
 async function loadInventory(file: string): Promise<Inventory> {
-  const { readInventory } = await import('./read.ts')
+  const { readInventory } = await import('../ensemble/inventory/read.ts')
   return readInventory(file)
 }

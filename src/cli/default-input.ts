@@ -1,0 +1,80 @@
+/* Gives an offline command the files of its target if the command line names none. Nothing is resolved before it is needed. */
+
+import { ZkopsError } from '../support/errors.ts'
+import { THIS_HOST } from '../support/host-address.ts'
+import type { DefaultInput, InputNeed } from '../target/default-input.ts'
+import type { Resolver } from '../target/resolver.ts'
+import { withTargetVariables } from '../target/select.ts'
+
+/** The flags that select the ensemble of an offline command. */
+export interface TargetFlags {
+  readonly ensemble?: string | undefined
+  readonly inventory?: string | undefined
+  readonly connect?: string | undefined
+  readonly sudo?: boolean | undefined
+}
+
+export interface SelectingFlags extends TargetFlags {
+  readonly member?: number | readonly number[] | undefined
+  readonly config?: string | undefined
+  readonly 'log-dir'?: string | readonly string[] | undefined
+}
+
+export const targetFlagsOf = ({ ensemble, inventory, connect, sudo }: TargetFlags): TargetFlags => ({
+  ensemble,
+  inventory,
+  connect,
+  sudo,
+})
+
+/** Adds the flags of the default input, unless the command line names an input. Throws like `findDefaultInput`. */
+export async function withDefaultInput<Flags extends SelectingFlags>(
+  flags: Flags,
+  paths: readonly (string | undefined)[],
+  need: InputNeed,
+  targets: Resolver,
+): Promise<Flags> {
+  if ([flags.member, flags.config, flags['log-dir'], ...paths].some((value) => value !== undefined)) return flags
+  const { findDefaultInput } = await import('../target/default-input.ts')
+  return { ...flags, ...(await findDefaultInput(targetFlagsOf(flags), need, targets)) }
+}
+
+/** The default input of a reader, in the form that `openInput` takes. */
+export function defaultSource(flags: TargetFlags, targets: Resolver) {
+  const selector = targetFlagsOf(flags)
+  const files = async () => {
+    const { findDefaultInput } = await import('../target/default-input.ts')
+    const input = await findDefaultInput(selector, { inPlace: true, members: 'first' }, targets)
+    return filesOf({ ...selector, ...input }, targets)
+  }
+  return { connect: flags.connect, sudo: flags.sudo, files }
+}
+
+/** The ensemble whose chroot and `backup` settings apply to a tree, in the form that `openInput` takes. */
+export function treeEnsemble(options: Parameters<Resolver['listed']>[0], targets: Resolver) {
+  const selector = targetFlagsOf(options)
+  const files = async () => {
+    const { findTargetInput } = await import('../target/default-input.ts')
+    return filesOf({ ...selector, ...(await findTargetInput(options, targets)) }, targets)
+  }
+  const isNamed = options.ensemble !== undefined || options.inventory !== undefined
+  return { isNamed, listed: () => targets.listed(options), files }
+}
+
+/** The id of the member that the target's address names, or else of its member on this host. Throws `usage`. */
+export async function memberHere(target: Awaited<ReturnType<Resolver['hosts']>>, targets: Resolver): Promise<number> {
+  const { localMemberId } = await import('../target/own-member.ts')
+  return localMemberId(target, targets.shown!.text)
+}
+
+/** The address that `init` saves if it is given none. An inventory is its result, and so is no source. Throws `usage`. */
+export function defaultAddress({ search: { environment } }: Resolver): string {
+  const { connect } = withTargetVariables({}, { ...environment, ZKOPS_ENSEMBLE: undefined })
+  if (connect !== undefined) return connect
+  if (!environment.ZKOPS_NO_LOCAL) return THIS_HOST
+  throw new ZkopsError('usage', 'missing one of ADDRESS, --config or --connect', { missing: 'argument' })
+}
+
+function filesOf({ config, member, ...selector }: DefaultInput, targets: Resolver) {
+  return { config, member: member === undefined ? undefined : { target: targets.lazy(selector), ids: [member] } }
+}

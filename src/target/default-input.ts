@@ -1,0 +1,117 @@
+/*
+ * The input of an offline command without a path: the server that an address names, or else that of this host, or else
+ * members of the inventory's ensemble.
+ */
+
+import { isAbsolute } from 'node:path'
+import type { TargetBase } from '../config/inventory/build-target.ts'
+import type { LiveOptions, Selector } from '../config/inventory/target.ts'
+import { isLocalHost } from '../ensemble/member-host.ts'
+import { reportChosenTarget } from '../support/chosen-target.ts'
+import { ignoreKinds, ZkopsError } from '../support/errors.ts'
+import { type HostAddress, THIS_HOST } from '../support/host-address.ts'
+import type { Resolver } from './resolver.ts'
+import { selectTargetSource } from './select.ts'
+
+/** The flags that stand for the default input. */
+export type DefaultInput = Selector & { readonly member?: number; readonly config?: string }
+
+export interface InputNeed {
+  /** This host's files are read in place if that is possible. Otherwise its server is a member, which zkops can stop. */
+  readonly inPlace: boolean
+  /** What an inventory stands for: its `first` member, `all` of them, its `only` one, or `none`. */
+  readonly members: 'first' | 'all' | 'only' | 'none'
+}
+
+/**
+ * Returns the flags that select the default input: `config` to read files in place, or else `member`, or `ensemble` for
+ * all members. Empty if there is no default. Throws `usage`, `input.*` and `server.refused`.
+ */
+export async function findDefaultInput(selector: Selector, need: InputNeed, targets: Resolver): Promise<DefaultInput> {
+  const { environment } = targets.search
+  const selection = selectTargetSource(selector, environment)
+  if (selection.kind === 'host') return addressedInput(selection.address, selector, need, targets)
+  if (selection.kind !== 'ensemble') return {}
+
+  // The files of this host come before an inventory that was only found, which may describe another ensemble.
+  const isNamed = selection.name !== null || selector.inventory !== undefined
+  const localInput = isNamed || environment.ZKOPS_NO_LOCAL ? undefined : await inputOfThisHost(selector, need, targets)
+  if (localInput !== undefined) return localInput
+  if (need.members === 'none') return {}
+  const listedTarget = await targets.listed(selector)
+  return listedTarget === undefined ? {} : inputOfInventory(listedTarget, need)
+}
+
+/** Like `findDefaultInput` for a reader, but never the server of this host unless it is the live target. */
+export async function findTargetInput(options: LiveOptions, targets: Resolver): Promise<DefaultInput> {
+  const listedTarget = await targets.listed(options)
+  if (listedTarget !== undefined) return inputOfInventory(listedTarget, { members: 'first' })
+  const target = await targets.hosts(options).catch(ignoreKinds('usage'))
+  return target?.source.kind === 'host' ? findDefaultInput(options, { inPlace: true, members: 'none' }, targets) : {}
+}
+
+async function addressedInput(
+  address: HostAddress,
+  selector: Selector,
+  need: InputNeed,
+  targets: Resolver,
+): Promise<DefaultInput> {
+  if (address.scheme === 'local') {
+    const { config } = await localFiles(address, selector, need)
+    // The explicit undefined clears --connect when the result is merged into the command's flags.
+    if (config !== undefined) return { config, connect: undefined }
+  }
+  const { addressedMember } = await import('./own-member.ts')
+  const target = await targets.hosts(selector)
+  return { connect: target.selector.connect, member: addressedMember(target) }
+}
+
+/** Undefined if this host has no server. */
+async function inputOfThisHost(
+  selector: Selector,
+  need: InputNeed,
+  targets: Resolver,
+): Promise<DefaultInput | undefined> {
+  const { hasServer, config } = await localFiles({ scheme: 'local' }, selector, need)
+  if (!hasServer) return undefined
+  if (config !== undefined) return { config }
+  const { localMember } = await import('./own-member.ts')
+  return localMember({ ...selector, connect: THIS_HOST }, targets)
+}
+
+/** `config` is the zoo.cfg of this host's server, if its files are to be read in place. */
+async function localFiles(
+  address: HostAddress,
+  selector: Selector,
+  { inPlace }: InputNeed,
+): Promise<{ readonly hasServer: boolean; readonly config?: string }> {
+  const { selectThisHost } = await import('../ensemble/discovery/discover.ts')
+  const { server } = await selectThisHost(selector, address)
+  if (server?.settings === undefined) return { hasServer: server !== undefined }
+
+  // Only a survey knows the working directory at which a relative path starts, so such a server is read as a member. An
+  // unset directory is replaced by "/", so that it passes the test.
+  const { settings } = server.settings
+  const hasAbsolutePaths = ['dataDir', 'dataLogDir'].every((key) => isAbsolute(settings.get(key)?.value || '/'))
+  const readsInPlace = inPlace && !selector.sudo && hasAbsolutePaths
+  return readsInPlace ? { hasServer: true, config: server.config } : { hasServer: true }
+}
+
+/** Empty if the inventory has no way to any member's files. Throws `usage` if the user has to choose. */
+function inputOfInventory({ ensemble, servers }: TargetBase, { members }: Pick<InputNeed, 'members'>): DefaultInput {
+  const readableServers = servers.filter(({ exec, host }) => exec !== null || isLocalHost(host))
+  const [first] = readableServers
+  if (ensemble === null || first === undefined) return {}
+  if (members === 'all') return { ensemble }
+  if (servers.length === 1) return { member: first.id }
+
+  const ids = readableServers.map(({ id }) => id).join(', ')
+  if (members === 'only') {
+    throw new ZkopsError('usage', `${ensemble} has ${servers.length} members, and this command requires --member`, {
+      hint: `Pass one of these ids to --member: ${ids}.`,
+    })
+  }
+  const description = `server ${first.id} of ${ensemble} (${first.host}); --member selects one of ${ids}`
+  reportChosenTarget({ description, isImplicit: true, lacksRoot: false })
+  return { member: first.id }
+}

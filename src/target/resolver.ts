@@ -1,0 +1,113 @@
+/*
+ * Turns the flags and the environment of a command into its target. Only `cli/` imports this directory, so an operation
+ * works on the target that it is given and cannot look for another.
+ *
+ * 1. --connect, --config or --ensemble selects it, else ZKOPS_ENSEMBLE, else ZKOPS_CONNECT, else the inventory's only or
+ *    default ensemble, else this host.
+ * 2. The inventory is --inventory, else zkops.yaml in the working directory or an ancestor, else the user's own.
+ *    A name that is not in it may refer to a sandbox. A sandbox is never selected implicitly.
+ * 3. Flags take precedence over the environment, and the environment over the inventory.
+ *
+ * The readers are imported on first use, because most offline commands need no target.
+ */
+
+import type { FoundTarget, LazyTarget, LiveOptions, TargetHosts } from '../config/inventory/target.ts'
+import type { Discovery } from '../ensemble/discovery/model.ts'
+import { type SearchContext, searchContext } from '../ensemble/inventory/search-context.ts'
+import { parseHostAddress } from '../support/host-address.ts'
+import { describeTarget, type ShownTarget } from './describe.ts'
+import type { FoundBase } from './sources.ts'
+
+/** One resolver serves one command, or all lines of a shell. It reads each source once. */
+export class Resolver {
+  readonly #givenSearch: SearchContext | undefined
+  readonly #bases = new Map<string, Promise<FoundBase>>()
+  readonly #targets = new Map<string, Promise<FoundTarget>>()
+  #chosen: FoundBase | undefined
+
+  constructor(search?: SearchContext) {
+    this.#givenSearch = search
+  }
+
+  get search(): SearchContext {
+    return this.#givenSearch ?? searchContext()
+  }
+
+  /** The target that the command asked for last, which is the one that its plan changes. */
+  get shown(): ShownTarget | undefined {
+    return this.#chosen && describeTarget(this.#chosen, this.search.home)
+  }
+
+  /** Throws `usage.*` if the target is ambiguous or missing, `input.*` if a file cannot be read, and `server.refused`. */
+  async live(options: LiveOptions): Promise<FoundTarget> {
+    const { completeTarget } = await import('./complete.ts')
+    const foundBase = await this.#choose(options)
+    return once(this.#targets, JSON.stringify(options), () => completeTarget(foundBase, options, this.search))
+  }
+
+  /** The target without its credentials, for work that needs no client port. Throws like `live`. */
+  async hosts(options: LiveOptions): Promise<TargetHosts> {
+    const { hostsOf } = await import('./complete.ts')
+    return hostsOf(await this.#choose(options), options)
+  }
+
+  /** The target as its source defines it, before any flag is applied. Throws like `live`. */
+  async base(options: LiveOptions): Promise<FoundBase['base']> {
+    return (await this.#choose(options)).base
+  }
+
+  /** Like `hosts`, but undefined if nothing names any server and this host has none. */
+  async hostsIfAny(options: LiveOptions): Promise<TargetHosts | undefined> {
+    const { isNoTarget } = await import('../config/inventory/target.ts')
+    return this.hosts(options).catch((error) => (isNoTarget(error) ? undefined : Promise.reject(error)))
+  }
+
+  /** For a command that may need no target. */
+  lazy(options: LiveOptions): LazyTarget {
+    return { hosts: () => this.hosts(options), live: () => this.live(options) }
+  }
+
+  /**
+   * The target as far as the user has written it down. It asks no host, and is undefined if one would have to be asked.
+   * It does not become the command's target.
+   */
+  async listed(options: LiveOptions): Promise<FoundBase['base'] | undefined> {
+    const { isListed } = await import('./sources.ts')
+    return isListed(options, this.search) ? (await this.#read(options)).base : undefined
+  }
+
+  /** All that the hosts at the address in `options` show of their servers, for `init`. Throws like `live`. */
+  async discovery(options: LiveOptions): Promise<Discovery> {
+    const { discover } = await import('../ensemble/discovery/discover.ts')
+    return discover(parseHostAddress(options.connect!), { ...options, isThorough: true })
+  }
+
+  /** The `backup` entry of a listed target. An ensemble that has one becomes the command's target. */
+  async listedBackup(options: LiveOptions): Promise<TargetHosts['backup']> {
+    const backup = (await this.listed(options))?.backup
+    if (backup !== undefined) await this.#choose(options)
+    return backup
+  }
+
+  async #choose(options: LiveOptions): Promise<FoundBase> {
+    this.#chosen = await this.#read(options)
+    return this.#chosen
+  }
+
+  async #read(options: LiveOptions): Promise<FoundBase> {
+    const { findBase } = await import('./sources.ts')
+    const { inventory, ensemble, connect, config, sudo = false } = options
+    const key = JSON.stringify([inventory, ensemble, connect, config, sudo])
+    return once(this.#bases, key, () => findBase(options, this.search))
+  }
+}
+
+/** A failure is not kept, so that a line of a shell can be repeated. */
+function once<T>(results: Map<string, Promise<T>>, key: string, find: () => Promise<T>): Promise<T> {
+  const earlierResult = results.get(key)
+  if (earlierResult !== undefined) return earlierResult
+  const result = find()
+  results.set(key, result)
+  result.catch(() => results.delete(key))
+  return result
+}

@@ -1,0 +1,137 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { otherHostsText, otherMembersText } from '../../src/cli/other-members.ts'
+import { findDefaultInput, findTargetInput } from '../../src/target/default-input.ts'
+import { describeTarget } from '../../src/target/describe.ts'
+import { Resolver } from '../../src/target/resolver.ts'
+import { selectTargetSource } from '../../src/target/select.ts'
+
+let home: string
+let file: string
+
+const inventoryOf = (hosts: readonly string[], exec = 'ssh {host}') =>
+  JSON.stringify({ ensembles: { prod: { exec, servers: hosts.map((host, i) => ({ id: i + 1, host })) } } })
+
+const resolverWith = (variables = {}) =>
+  new Resolver({ directory: home, home, environment: { ZKOPS_NO_LOCAL: '1', ...variables } })
+
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'zkops-resolver-'))
+  mkdirSync(join(home, '.config/zkops'), { recursive: true })
+  file = join(home, '.config/zkops/zkops.yaml')
+  writeFileSync(file, inventoryOf(['zk1', 'zk2', 'zk3']))
+})
+afterEach(() => rmSync(home, { recursive: true }))
+
+test.each([
+  [{}, {}, { kind: 'ensemble', name: null }],
+  [{}, { ZKOPS_CONNECT: 'ssh://zk1' }, { kind: 'host', address: { host: 'zk1' } }],
+  [{ connect: 'docker://zk' }, { ZKOPS_ENSEMBLE: 'prod' }, { kind: 'host', address: { name: 'zk' } }],
+  [{ ensemble: 'prod' }, { ZKOPS_CONNECT: 'ssh://zk1' }, { kind: 'ensemble', name: 'prod' }],
+  [{ inventory: 'a.yaml' }, { ZKOPS_CONNECT: 'ssh://zk1' }, { kind: 'ensemble', name: null }],
+  [{ inventory: 'a.yaml' }, { ZKOPS_ENSEMBLE: 'prod' }, { kind: 'ensemble', name: 'prod' }],
+  [{}, { ZKOPS_ENSEMBLE: 'prod', ZKOPS_CONNECT: 'zk1:2181' }, { kind: 'ensemble', name: 'prod' }],
+  [{}, { ZKOPS_CONNECT: 'zk1:2181' }, { kind: 'connect' }],
+])('%j and %j select %j', (flags, variables, selection) => {
+  expect(selectTargetSource(flags, variables)).toMatchObject(selection)
+})
+
+test('a target stays the same while its inventory changes', async () => {
+  const resolver = resolverWith()
+  const first = await resolver.live({})
+  writeFileSync(file, inventoryOf(['other1']))
+  expect(await resolver.live({})).toBe(first)
+  expect((await resolver.lazy({ timeoutMs: 1 }).hosts()).servers).toBe(first.target.servers)
+  expect((await resolverWith().live({})).target.servers).toMatchObject([{ host: 'other1' }])
+})
+
+test('a failure is not kept', async () => {
+  const resolver = resolverWith()
+  writeFileSync(file, 'ensembles: [')
+  await expect(resolver.live({})).rejects.toMatchObject({ code: 'input.malformed' })
+  writeFileSync(file, inventoryOf(['zk1']))
+  expect((await resolver.live({})).target.ensemble).toBe('prod')
+})
+
+test('with an address, no inventory is read', async () => {
+  writeFileSync(file, 'ensembles: [')
+  expect(await resolverWith().listed({ connect: 'ssh://zk1' })).toBeUndefined()
+  expect(await resolverWith({ ZKOPS_CONNECT: 'docker://zk1' }).listedBackup({})).toBeUndefined()
+  expect((await resolverWith().live({ connect: 'zk1:2181' })).target.servers).toEqual([])
+})
+
+describe('a plan names', () => {
+  test.each([
+    [{}, {}, 'prod', 'prod (zk1, zk2, zk3) from ~/.config/zkops/zkops.yaml'],
+    [{}, { ZKOPS_ENSEMBLE: 'prod' }, 'prod', 'prod (zk1, zk2, zk3) from ZKOPS_ENSEMBLE and ~/.config/zkops/zkops.yaml'],
+    [{}, { ZKOPS_CONNECT: 'old' }, 'old:2181', 'old:2181 from ZKOPS_CONNECT'],
+    [{ connect: 'a:1,b:2/solr' }, { ZKOPS_CONNECT: 'old' }, 'a:1,b:2/solr', 'a:1,b:2/solr from --connect'],
+  ])('the target of %j and %j', async (flags, variables, name, text) => {
+    const resolver = resolverWith(variables)
+    expect(resolver.shown).toBeUndefined()
+    await resolver.live(flags)
+    expect(resolver.shown).toEqual({ name, text })
+  })
+
+  test('no inventory that was only consulted', async () => {
+    const resolver = resolverWith()
+    await resolver.listed({})
+    expect(resolver.shown).toBeUndefined()
+  })
+
+  test('the members that were not reached, the context, and the ports of members that share a host', async () => {
+    const base = await resolverWith().base({})
+    const [one, two, three] = base.servers
+    const source = { kind: 'host', address: { scheme: 'ssh', user: 'ops', host: 'zk1' }, ownId: 1 }
+    const textOf = (fields) => describeTarget({ base: { ...base, source, ...fields } }, home).text
+    expect(textOf({ servers: [one, two, { ...three, execProblem: 'no route' }] })).toBe(
+      'prod (zk1, zk2; not reached: zk3) from ssh://ops@zk1',
+    )
+    expect(textOf({ scope: 'context a, namespace zk' })).toContain('zk3) in context a, namespace zk from')
+    const neighbour = { ...two, host: 'zk1', ports: { ...two.ports, client: 2182 } }
+    expect(textOf({ servers: [one, neighbour] })).toContain('(zk1:2181, zk1:2182)')
+  })
+})
+
+describe('without a path, an inventory', () => {
+  const inputFor = (members, variables = {}) =>
+    findDefaultInput({}, { inPlace: true, members }, resolverWith(variables))
+
+  test('gives a reader its first member, and a comparison all', async () => {
+    expect(await inputFor('first')).toEqual({ member: 1 })
+    expect(await inputFor('all')).toEqual({ ensemble: 'prod' })
+    expect(await inputFor('none')).toEqual({})
+    expect(await findTargetInput({}, resolverWith())).toEqual({ member: 1 })
+  })
+
+  test('never chooses one of several members for a change', async () => {
+    await expect(inputFor('only')).rejects.toMatchObject({ code: 'usage', hint: expect.stringContaining('1, 2, 3') })
+    writeFileSync(file, inventoryOf(['zk1']))
+    expect(await inputFor('only')).toEqual({ member: 1 })
+  })
+
+  test('gives nothing if it reaches no host, or if a client port is selected', async () => {
+    expect(await inputFor('first', { ZKOPS_CONNECT: 'zk1:2181' })).toEqual({})
+    writeFileSync(file, JSON.stringify({ ensembles: { prod: { servers: [{ id: 1, host: 'zk1' }] } } }))
+    expect(await inputFor('first')).toEqual({})
+  })
+})
+
+test('a result for some members has the commands for the others', () => {
+  const servers = [1, 2, 3].map((id) => ({ id, exec: 'ssh' }))
+  const df = { command: 'data:ls', argv: ['-c', 'ssh://zk2', '--sudo'] }
+  expect(otherMembersText(2, servers, df)?.split('\n')).toEqual([
+    'This covers only server 2. For the other members, run:',
+    '  zkops data ls -c ssh://zk2 --sudo --member 1',
+    '  zkops data ls -c ssh://zk2 --sudo --member 3',
+  ])
+  expect(otherMembersText(1, servers.slice(0, 1), df)).toBeUndefined()
+
+  const lint = { command: 'config:lint', argv: ['--detect', '--verbose'] }
+  expect(otherHostsText({ widerAddress: 'ssh://zk1' }, lint)).toMatch(
+    /run: zkops config lint --verbose --connect ssh:\/\/zk1 --sudo$/,
+  )
+  expect(otherHostsText({}, lint)).toBeUndefined()
+})
