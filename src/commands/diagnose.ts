@@ -106,6 +106,8 @@ export default class Diagnose extends ZkopsCommand {
     })
 
     if (!this.jsonEnabled()) this.print(diagnoseText(result, this.stdoutTerminal.style, flags.all))
+    // Findings show their remedy only if they are more than a note.
+    if (evidence === 'hosts' && result.findings.every(({ severity }) => severity === 'info')) this.noteOtherHosts()
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
       const { diagnosePage } = await import('../render/diagnose/page.ts')
       return diagnosePage(result, pageInfo)

@@ -22,15 +22,27 @@ export function lossOf(verdict: StartVerdict): string | undefined {
   return `the transactions after ${hex64(reachedZxid)}, which server ${holder.id} has up to ${hex64(holder.data.lastZxid)}`
 }
 
-/** `flags` select the ensemble, each after a space. */
-export function startOrderRefusal(verdict: StartVerdict, accept: readonly string[], flags: string): Refusal | null {
+/** `flags` select the ensemble, each after a space. `widerCommand` is the same start with access to all hosts. */
+export function startOrderRefusal(
+  verdict: StartVerdict,
+  accept: readonly string[],
+  flags: string,
+  widerCommand?: string,
+): Refusal | null {
   if (verdict.answer === 'yes' || accept.includes(OLDER_DATA)) return null
   const override = `To accept the loss, pass --accept ${OLDER_DATA}`
   if (verdict.answer === 'unknown') {
     const { doubtful, unread } = verdict
-    const sign = `server ${doubtful.id} may lack writes that it has acknowledged, because ${doubtful.data.lossSign}`
+    const sign =
+      doubtful === undefined
+        ? 'this start would complete a quorum'
+        : `server ${doubtful.id} may lack writes that it has acknowledged, because ${doubtful.data.lossSign}`
     const reasons = unread.map(({ id, data }) => `server ${id} was not checked for later data: ${data}`).join('; ')
-    return refusal('start-order', `${sign}, and ${reasons}. Start ${namesOf(unread)} first. ${override}`)
+    const advice =
+      widerCommand === undefined
+        ? `Start ${namesOf(unread)} first. ${override}`
+        : `${override}. To compare the data of all members, run: ${widerCommand}`
+    return refusal('start-order', `${sign}, and ${reasons}. ${advice}`)
   }
   const { reason, holder, reachedZxid } = verdict
   const name = `server ${holder.id}`

@@ -19,7 +19,12 @@ import {
 
 export type StartVerdict =
   | { readonly answer: 'yes' }
-  | { readonly answer: 'unknown'; readonly doubtful: ReadMember; readonly unread: readonly ElectionMember[] }
+  | {
+      readonly answer: 'unknown'
+      /** Undefined if no member shows a sign of a loss, but the unread ones were not even asked. */
+      readonly doubtful: ReadMember | undefined
+      readonly unread: readonly ElectionMember[]
+    }
   | {
       readonly answer: 'no'
       /** Why the member with the latest data would not lead. */
@@ -30,8 +35,11 @@ export type StartVerdict =
       readonly reachedZxid: bigint
     }
 
-/** Judges the start of the member `id`. In `election`, that member is already running. */
-export function judgeStart(election: Election, id: number): StartVerdict {
+/**
+ * Judges the start of the member `id`. In `election`, that member is already running. `unaskedIds` are the members whose
+ * hosts another target would reach. Unlike a dead host, they are no reason to start without a comparison.
+ */
+export function judgeStart(election: Election, id: number, unaskedIds: readonly number[] = []): StartVerdict {
   const { members } = election
   const runningVoters = members.filter(({ votes, state }) => votes && state === 'running').filter(isRead)
   const holder = latestDataHolder(election)
@@ -45,7 +53,11 @@ export function judgeStart(election: Election, id: number): StartVerdict {
 
   const reachedZxid = winnerOf(runningVoters)?.data.loadedZxid ?? 0n
   if (reachedZxid < holder.data.lastZxid) return { answer: 'no', reason: whyNotLeader(holder), holder, reachedZxid }
-  return judgeLostWrites(election, runningVoters, holder)
+  const verdict = judgeLostWrites(election, runningVoters, holder)
+  const unread = members.filter(
+    (member) => member.votes && member.state !== 'running' && unaskedIds.includes(member.id),
+  )
+  return verdict.answer === 'yes' && unread.length > 0 ? { answer: 'unknown', doubtful: undefined, unread } : verdict
 }
 
 /**

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { flagsForAllHosts } from '../../src/ensemble/all-hosts.ts'
 import { withoutForeignData, withoutOutsiderData } from '../../src/ensemble/election.ts'
 import { judgeStart } from '../../src/ensemble/start-order.ts'
 import { electionNotes, leaderCheck, lossOf, startOrderRefusal } from '../../src/ensemble/start-order-report.ts'
@@ -50,6 +51,30 @@ test.each([
 test('the refusal ends with the command that starts the member with the latest data', () => {
   const { why } = startOrderRefusal(judgeStart(electionOf([up(5), up(5), down(9)]), 1), [], ' --ensemble prod')
   expect(why).toMatch(/0x100000005.*0x100000009.*run: zkops data repair --ensemble prod --member 3$/)
+})
+
+test('a quorum is not completed while another target would reach a stopped voter', () => {
+  const verdictOf = (members) => judgeStart(electionOf(members), 1, [2, 3])
+  expect(verdictOf([up(5), down(), down()]).answer).toBe('yes')
+  expect(verdictOf([up(5), up(), up()]).answer).toBe('yes')
+  const wider = 'zkops data repair --connect ssh://zk1 --sudo --member 1'
+  for (const own of [up(5), up(5, CUT)]) {
+    const { why } = startOrderRefusal(verdictOf([own, up(), down()]), [], '', wider)
+    expect(why).toContain('server 3 was not checked for later data')
+    expect(why.endsWith(`run: ${wider}`)).toBe(true)
+  }
+})
+
+test('the way to all hosts starts at this one, and keeps the credentials', () => {
+  const servers = ['zk1', 'zk2', 'zk3'].map((host, i) => ({ id: i + 1, host, exec: i === 1 ? 'sh -c' : null }))
+  const source = { kind: 'host', address: { scheme: 'local' }, ownId: 2 }
+  const target = { source, servers, given: { tlsCa: 'ca.pem' } }
+  expect(flagsForAllHosts(target)).toBe(' --connect ssh://zk2 --tls-ca ca.pem --sudo')
+  expect(flagsForAllHosts({ ...target, servers: servers.with(1, { ...servers[1], host: '0.0.0.0' }) })).toContain(
+    '//zk1 ',
+  )
+  expect(flagsForAllHosts({ ...target, servers: [servers[1]] })).toBeUndefined()
+  expect(flagsForAllHosts({ ...target, source: { kind: 'inventory' } })).toBeUndefined()
 })
 
 test('a member that cannot be read is named', () => {

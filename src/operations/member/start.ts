@@ -5,6 +5,7 @@
 
 import { joinRefusal } from '../../change/member/join-gates.ts'
 import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
+import { flagsForAllHosts, withoutHostAccess } from '../../ensemble/all-hosts.ts'
 import {
   type Election,
   type ElectionMember,
@@ -79,9 +80,12 @@ export function electionOutlook(election: Election, { isEmpty }: RehearsedJob, e
     return { refused: emptyStartRefusal(member.name, 'no data was found on another member'), notes: [] }
   }
   const startingMembers = election.members.filter(({ id }) => id === member.id)
-  const verdict = judgeStart(withStarted(election, startingMembers), member.id)
+  const widerFlags = flagsForAllHosts(found.target)
+  const unaskedIds = widerFlags === undefined ? [] : withoutHostAccess(found.target).map(({ id }) => id)
+  const verdict = judgeStart(withStarted(election, startingMembers), member.id, unaskedIds)
+  const widerCommand = widerFlags && `zkops data repair${widerFlags} --member ${member.id}`
   return {
-    refused: startOrderRefusal(verdict, accept, found.target.flags),
+    refused: startOrderRefusal(verdict, accept, found.target.flags, widerCommand),
     loss: lossOf(verdict),
     notes: electionNotes(election),
   }

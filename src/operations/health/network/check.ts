@@ -10,16 +10,14 @@
  * The check changes nothing, but each handshake adds lines to the server log (docs/network.md).
  */
 
-import { type Target, targetFlags } from '../../../config/inventory/target.ts'
-import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
+import { flagsForAllHosts, withoutHostAccess } from '../../../ensemble/all-hosts.ts'
+import type { FoundTarget, Target } from '../../../ensemble/inventory/target.ts'
 import { HERE, type JudgedLink, type NetworkMember } from '../../../ensemble/network/model.ts'
 import { observeFound, targetName } from '../../../ensemble/observe-target.ts'
 import { CUT_OFF, isCutOff } from '../../../ensemble/outage.ts'
 import { memberKey, type Overview } from '../../../ensemble/overview.ts'
 import { interrupted } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { hostAddressText } from '../../../support/host-address.ts'
-import { unbracketed } from '../../../support/host-port.ts'
 import type { HealthResult } from '../check.ts'
 import { networkFinding } from './findings.ts'
 import { judgeLinks } from './judge.ts'
@@ -115,16 +113,13 @@ function asCause(finding: Finding, links: readonly JudgedLink[]): Finding {
 
 /** If no member runs probes, `viewFindings` says so. */
 function unprobedMembers({ members, probingServers }: ProbePlan, target: Target): readonly Finding[] {
-  const unprobed = target.servers.filter(({ id, exec }) => exec === null && members.some((member) => member.id === id))
+  const unprobed = withoutHostAccess(target).filter(({ id }) => members.some((member) => member.id === id))
   if (probingServers.length === 0 || unprobed.length === 0) return []
   const ids = unprobed.map(({ id }) => id)
   const names = ids.map((id) => `server ${id}`).join(' and ')
   const message = `connections from ${names} were not tested, because zkops cannot run commands there`
-  const connect = hostAddressText({ scheme: 'ssh', host: unbracketed(unprobed[0]!.host) })
-  const remedy =
-    target.source.kind === 'inventory'
-      ? `Set exec for every server in ${target.source.file}.`
-      : `Run: zkops health network${targetFlags({ ...target.given, connect, sudo: true })}`
+  const widerFlags = flagsForAllHosts(target)
+  const remedy = widerFlags && `Run: zkops health network${widerFlags}`
   return [networkFinding('network.not-checked', 'info', message, { evidence: { members: ids }, remedy })]
 }
 

@@ -98,7 +98,8 @@ export const NETWORK_FINDINGS = {
     summary: 'The connections from some members were not tested.',
     cause: 'zkops has no access to the hosts of these members, so a firewall between them would not be found.',
     evidence: 'The members.',
-    remedy: 'Run the check with the address of a member, such as --connect ssh://HOST --sudo.',
+    remedy:
+      'Pass the address of a member, such as --connect ssh://HOST --sudo, or set exec for every server of the inventory.',
     source: 'zkops help network',
   },
   'network.ports-unknown': {
