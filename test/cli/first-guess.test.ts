@@ -41,7 +41,8 @@ test('no suggested example applies a plan or has a placeholder', () => {
 })
 
 test.each([
-  ['config generate', 'missing --profile, one of --connect or --inventory or --server, one of --install or --output'],
+  ['config generate', 'missing --profile, one of --install or --output'],
+  ['config generate --profile small --output out', 'missing one of --connect or --inventory or --server'],
   ['config lint --verbose', 'missing argument CONFIGS'],
   ['log diff', 'missing argument A and B'],
   ['data purge --keep 3', 'no data directory specified'],

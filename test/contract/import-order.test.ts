@@ -58,21 +58,19 @@ test('renderers, the CLI frame and commands stay above the operations', () => {
   expect(named(imports.filter((one) => SKIPS[layerOf(one.from)]?.(one)))).toEqual([])
 })
 
-/** The modules that search for a target: the resolver, the discovery on hosts, and the search for zkops.yaml. */
 const RESOLVER = /^target\//
-const SEARCH = /^ensemble\/(discovery\/(discover|ask|this-host|ssh|pods|containers|local-report)|inventory\/find)\.ts$/
-const SEARCHES_WITHOUT_A_TARGET = [
-  // A hint for a missing file, the file that `init` writes, and the completion of names.
-  'input/missing-file.ts imports ensemble/discovery/discover.ts',
-  'operations/config/inventory/init.ts imports ensemble/inventory/find.ts',
-  'operations/meta/complete/answers.ts imports ensemble/inventory/find.ts',
-]
+const DISCOVERY = /^ensemble\/discovery\/(discover|ask|this-host|ssh|pods|containers)\.ts$/
 
 test('only the CLI frame resolves a target, and nothing else searches for one', () => {
-  const outsideResolver = imports.filter(({ from }) => !RESOLVER.test(from))
+  const outsideResolver = imports.filter(({ from }) => !RESOLVER.test(from) && !from.startsWith('ensemble/discovery/'))
   expect(named(outsideResolver.filter(({ from, to }) => RESOLVER.test(to) && layerOf(from) !== 'cli'))).toEqual([])
-  const searches = outsideResolver.filter(({ from, to }) => SEARCH.test(to) && !from.startsWith('ensemble/discovery/'))
-  expect(named(searches).sort()).toEqual(SEARCHES_WITHOUT_A_TARGET)
+  // The exceptions act on no target: a hint for a missing file, the file that `init` writes, and the completion of names.
+  expect(outsideResolver.filter(({ to }) => DISCOVERY.test(to)).map(({ from }) => from)).toEqual([
+    'input/missing-file.ts',
+  ])
+  expect(
+    files.filter((file) => !RESOLVER.test(file) && /(?<!function )findInventory\(/.test(read(file))).sort(),
+  ).toEqual(['operations/config/inventory/init.ts', 'operations/meta/complete/answers.ts'])
 })
 
 test('the log scanner is in no import cycle', () => {

@@ -47,7 +47,7 @@ export interface ChangesOptions {
   readonly all: boolean
 }
 
-/** Queries no server. Throws the errors of `findTarget`. */
+/** Queries no server. */
 export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: ChangesOptions): Promise<Changes> {
   const { target, findings } = live
   const name = ensembleName(target)

@@ -38,12 +38,13 @@ export default class ReconfigApply extends OnlineChangeCommand {
 
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigApply)
-    const options = await reconfigOptions(flags, this.targets)
     const context = liveContext(this.signal)
     if (flags.plan !== undefined) {
-      return this.applyPrepared(await prepareSaved(await readSavedPlan(flags.plan), options, context), flags)
+      const saved = await readSavedPlan(flags.plan)
+      return this.applyPrepared(await prepareSaved(saved, await reconfigOptions(flags, this.targets), context), flags)
     }
     const request = { kind: 'apply', entries: await readMembershipEntries(args.file, flags.servers) } as const
+    const options = await reconfigOptions(flags, this.targets)
     return this.applyPrepared(await prepareReconfig({ ...options, request }, context), flags)
   }
 }

@@ -28,7 +28,7 @@ export interface QueryableEnsemble extends ObservedTarget {
   one<T extends object>(member: ObservedMember, query: Query<T>): Promise<FromMember<T>>
 }
 
-/** Throws as findTarget does. */
+/** Throws `usage` and `input.*` for credentials that cannot be used. */
 export async function queryEnsemble(found: FoundTarget, signal: AbortSignal): Promise<QueryableEnsemble> {
   const query = { ...(await accessOf(found.target)), signal }
   const observed = await observeFound(found, { access: query, keeper: true, signal })

@@ -60,7 +60,7 @@ export interface ReconfigShowResult {
   readonly findings: readonly Finding[]
 }
 
-/** Throws the errors of `findTarget` and `observeFound`. */
+/** Throws the errors of `observeFound`. */
 export async function showReconfig(found: FoundTarget, signal: AbortSignal): Promise<ReconfigShowResult> {
   const { target } = found
   const access = await accessOf(target)

@@ -29,7 +29,7 @@ const SETTLE_SYNC_LIMITS = 2
 const BOOT_MARGIN_MS = 600_000
 
 /**
- * Throws the errors of `findTarget`, `server.refused` if no member responds, and `usage` for an unknown member or a
+ * Throws `server.refused` if no member responds, and `usage` for an unknown member or a
  * missing restart command.
  */
 export async function prepareRoll(options: RollOptions, context: TaskContext, kindOf: RollKindOf): Promise<Change> {

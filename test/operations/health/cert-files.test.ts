@@ -38,7 +38,7 @@ const root = issuer.write('root.crt', issuer.pem(ROOT_CA))
 async function check(files: readonly string[], more = {}) {
   const result = await checkCertificates({
     live: null,
-    credentials: {},
+    credentials: more,
     files,
     quorumTls: false,
     warnMs: 30 * DAY,

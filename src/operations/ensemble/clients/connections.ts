@@ -69,7 +69,7 @@ export interface EnsembleConnections extends EnsembleSample {
   readonly findings: readonly Finding[]
 }
 
-/** Throws as findTarget does. Data that members do not report is noted in the result. */
+/** Throws as `queryEnsemble` does. Data that members do not report is noted in the result. */
 export async function ensembleConnections(
   options: ConnectionsOptions,
   signal: AbortSignal,

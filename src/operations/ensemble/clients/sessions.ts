@@ -78,7 +78,7 @@ export interface EnsembleSessions extends EnsembleSample {
   readonly findings: readonly Finding[]
 }
 
-/** Throws as findTarget does. A path adds `input.no-znode` and, without `heavy`, the errors of withLiveSession. */
+/** Throws as `queryEnsemble` does. A path adds `input.no-znode` and, without `heavy`, the errors of withLiveSession. */
 export async function ensembleSessions(options: SessionsOptions, context: LiveContext): Promise<EnsembleSessions> {
   if (options.path !== undefined) checkPath(options.path)
   const ensemble = await queryEnsemble(options.live, context.signal)
