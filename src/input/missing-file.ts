@@ -60,7 +60,7 @@ async function hintOnThisHost(file: string, kind: Kind): Promise<string | undefi
   const { peekAtThisHost } = await import('../ensemble/discovery/discover.ts')
   const host = await peekAtThisHost({}).catch(nullOnFailure)
   const config = host?.server?.config
-  if (!config) return undefined
+  if (!config || host.ambiguity !== undefined) return undefined
 
   const layout = attemptUnless(ZkopsError, () => resolveLayout({ config }))
   if (!layout) return undefined

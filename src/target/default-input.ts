@@ -86,7 +86,8 @@ async function localFiles(
   { inPlace }: InputNeed,
 ): Promise<{ readonly hasServer: boolean; readonly config?: string }> {
   const { selectThisHost } = await import('../ensemble/discovery/discover.ts')
-  const { server } = await selectThisHost(selector, address)
+  const { server, ambiguity } = await selectThisHost(selector, address)
+  if (ambiguity !== undefined) throw ambiguity
   if (server?.settings === undefined) return { hasServer: server !== undefined }
 
   // Only a survey knows the working directory at which a relative path starts, so such a server is read as a member. An

@@ -15,7 +15,7 @@ import type { Resolver } from './resolver.ts'
 /** The target must have been found from an address. Throws `input.unreadable` if the id is unknown. */
 export function addressedMember({ source }: TargetHosts): number {
   if (source.kind !== 'host') throw new Error('the target has no address')
-  if (source.ownId === undefined) throw unknownIdError(source.address)
+  if (source.ownId === undefined) throw source.ambiguity ?? unknownIdError(source.address)
   return source.ownId
 }
 

@@ -3,7 +3,7 @@
 # STOPPED adds the servers that do not run, and needs installation.sh or container.sh. NAMES resolves the members' names.
 # CONFIG is a further configuration. Any argument may be empty. The script only reads, and follows processes.sh.
 # src/ensemble/discovery/report.ts describes the output.
-# shellcheck disable=SC2046,SC2154 # The names that are resolved are plain words.
+# shellcheck disable=SC2046,SC2086,SC2154 # The names of members and units are plain words.
 stopped=$1 resolves=$2 given=$3
 
 show() {
@@ -49,6 +49,25 @@ describe() {
 # A service's configuration counts even if this user cannot see it.
 describe_all() { while IFS= read -r file; do if [ -f "$file" ] || [ "$1${file:+ named}" = "service named" ]; then describe "$1" "$file"; fi; done; }
 
+# Prints the units that may be ZooKeeper's and have no process, and a pattern for the instances of a template.
+idle_units() {
+  set -- $(grep -lisE "^ExecStart=.*(zookeeper|zk|zoo[.]cfg)" /etc/systemd/system/*.service)
+  for directory in /etc/systemd/system /run/systemd/generator.late /lib/systemd/system /usr/lib/systemd/system; do
+    set -- "$@" "$directory"/*zookeeper*.service "$directory"/zk*.service
+  done
+  for file do
+    unit=${file##*/}
+    if [ ! -f "$file" ] || [ -d "/sys/fs/cgroup/system.slice/$unit" ] || [ -d "/sys/fs/cgroup/systemd/system.slice/$unit" ]; then continue; fi
+    case $unit in zkops-*) ;; *@.service) printf "%s\n" "${unit%.service}*.service" ;; *) printf "%s\n" "$unit" ;; esac
+  done
+}
+show_states() {
+  set -f; set -- $1; set +f
+  [ $# != 0 ] || return 0
+  section units
+  timeout 20 systemctl show -p Id,ActiveState,SubState,UnitFileState,WantedBy -- "$@"
+}
+
 read -r name </proc/sys/kernel/hostname
 section host "$name"
 [ -z "$resolves" ] || hostname -I
@@ -56,6 +75,8 @@ placement /proc/$$
 [ -r /proc/1/cmdline ] || section hidden
 
 if [ -n "$stopped" ]; then find_services thorough; else servers=$(list_servers); fi
+if [ -d /run/systemd/system ]; then show_states "${service_names:-$(idle_units)}"; fi
+for unit in ${service_names:-}; do section unit "$unit" "$(fact "$unit" config)"; done
 printf "%s\n" "$servers" | while read -r running file; do [ -z "$running" ] || describe process "$file" "$running"; done
 [ -n "$stopped" ] || exit 0
 { service_configs; printf "%s\n" "${container_config:-}"; } | describe_all service

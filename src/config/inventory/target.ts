@@ -28,6 +28,8 @@ export interface HostSource {
   readonly place: string
   /** The id of the named server, if it is known. */
   readonly ownId: number | undefined
+  /** The error for a command that works on one member, if the address names several of this ensemble. */
+  readonly ambiguity?: ZkopsError | undefined
   readonly isRunning: boolean
   /** The ensemble as an entry of an inventory that exists only in memory. */
   readonly entry: RawEnsemble

@@ -26,8 +26,8 @@ export function executorOf({ exec, host, pod }: Way): Executor {
 }
 
 /**
- * Lists the running servers first. A second, slower run adds the stopped ones if `isEnough` rejects that report, or if
- * the search is thorough. A failure of `exec` is returned, and not thrown.
+ * Lists the running servers first. A second, slower run adds the stopped ones if a unit is down, if `isEnough` rejects
+ * that report, or if the search is thorough. A failure of `exec` is returned, and not thrown.
  */
 async function listServers(
   way: Way,
@@ -46,8 +46,9 @@ async function listServers(
     return parseScriptResult(await runScript(executor, `${library}\n${packagedScript('discover')}`, options))
   }
   const runningReport = await runDiscovery(packagedScript('processes'), OFF, execTimeoutMs(search.timeoutMs))
-  if (runningReport instanceof ZkopsError || (isEnough(runningReport) && !search.isThorough)) return runningReport
-  return runDiscovery(installationLibrary(), ON, INSTALLATIONS_TIMEOUT_MS)
+  if (runningReport instanceof ZkopsError) return runningReport
+  const needsStopped = search.isThorough || runningReport.downUnits.length > 0 || !isEnough(runningReport)
+  return needsStopped ? runDiscovery(installationLibrary(), ON, INSTALLATIONS_TIMEOUT_MS) : runningReport
 }
 
 const parseScriptResult = ({ failure, sections }: ScriptResult): HostReport | ZkopsError =>

@@ -2,10 +2,10 @@
 
 import { posix } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
-import { groupBy } from '../../support/group.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
-import type { FoundServer, HostReport } from './report.ts'
+import { formOneEnsemble } from './confirm-peer.ts'
+import { distinctServers, type FoundServer, type HostReport, outsideContainers } from './report.ts'
 
 /** A sandbox is never selected implicitly. Its server runs with the logback.xml beside server.N/zoo.cfg. */
 function isSandbox({ config, settings }: FoundServer): boolean {
@@ -13,17 +13,28 @@ function isSandbox({ config, settings }: FoundServer): boolean {
   return /\/server\.\d+\/zoo\.cfg$/.test(config) && logging === `${posix.dirname(config)}/logback.xml`
 }
 
-export const outsideContainers = ({ servers }: HostReport): readonly FoundServer[] =>
-  servers.filter(({ container }) => container === undefined)
-
 export const configOf = (address: HostAddress): string | undefined => ('config' in address ? address.config : undefined)
 
-/** The servers that may be meant: the one with the given zoo.cfg, or else those that run, or else the stopped ones. */
+/**
+ * The servers that may be meant: the one with the given zoo.cfg, or else those that run and those that should. An
+ * operator comes to a host when a server is down, so running is no reason to prefer another. If none runs, nothing shows
+ * which installation was in use, so all that may have been are candidates.
+ */
 export function candidatesIn(report: HostReport, config?: string): readonly FoundServer[] {
   const hostServers = outsideContainers(report)
   if (config !== undefined) return candidatesWithConfig(hostServers, config)
   const runningServers = hostServers.filter((server) => server.process !== undefined && !isSandbox(server))
-  return runningServers.length > 0 ? runningServers : stoppedCandidates(report)
+  if (runningServers.length === 0) return stoppedCandidates(report)
+
+  const expectedServers = hostServers.filter((server) => shouldRun(server, report))
+  const downServers = distinctServers([...runningServers, ...expectedServers]).filter(({ process }) => !process)
+  return [...runningServers, ...downServers]
+}
+
+/** Whether the server has an enabled or failed unit, and has data or unreadable files that may hide it. */
+function shouldRun({ config, data, unread }: FoundServer, { downUnits }: HostReport): boolean {
+  const mayHaveData = data !== 'none' || unread?.status === 'denied'
+  return mayHaveData && downUnits.some((unit) => unit.config === config)
 }
 
 /** The same file may have been found several times, also through links. Its first entry stands for all. */
@@ -34,7 +45,9 @@ function candidatesWithConfig(servers: readonly FoundServer[], config: string): 
 }
 
 function stoppedCandidates(report: HostReport): readonly FoundServer[] {
-  const stoppedServers = distinctStoppedServers(outsideContainers(report))
+  const stoppedServers = distinctServers(
+    outsideContainers(report).filter(({ process, unread }) => process === undefined && unread?.status !== 'missing'),
+  )
   const usedServers = stoppedServers.filter(mayHaveBeenUsed)
   if (usedServers.length > 0) return usedServers
 
@@ -42,15 +55,6 @@ function stoppedCandidates(report: HostReport): readonly FoundServer[] {
   if (report.servers.some(({ container }) => container !== undefined)) return []
   // Kafka and Pulsar bring a configuration of another name to hosts that never run ZooKeeper.
   return stoppedServers.filter(({ config }) => config.endsWith('.cfg'))
-}
-
-/** Keeps the first server for each dataDir: a service's configuration is listed before its copies in the usual places. */
-function distinctStoppedServers(servers: readonly FoundServer[]): readonly FoundServer[] {
-  const installedServers = servers.filter(
-    ({ process, unread }) => process === undefined && unread?.status !== 'missing',
-  )
-  const byData = groupBy(installedServers, ({ dataDir, realConfig }) => dataDir ?? realConfig)
-  return [...byData.values()].map(([first]) => first!)
 }
 
 /** Whether the server has a service or data, or has unreadable files that may hide its data. */
@@ -61,15 +65,30 @@ function mayHaveBeenUsed({ origin, data, unread }: FoundServer): boolean {
 export const placeOf = (address: HostAddress): string =>
   address.scheme === 'local' ? 'on this host' : `at ${hostAddressText(address)}`
 
-/** Undefined if the host shows no server at all. Throws `usage` for several, or if it has only those of containers. */
-export function chooseServer(report: HostReport, address: HostAddress): FoundServer | undefined {
+export interface Choice {
+  /** Undefined if the host shows no server at all. */
+  readonly server: FoundServer | undefined
+  /**
+   * Set if the host has several members of one ensemble. `server` then stands for the ensemble only, and a command that
+   * works on one member must throw this error, which lists their addresses.
+   */
+  readonly ambiguity?: ZkopsError | undefined
+}
+
+/** Throws `usage` if the host has servers of several ensembles, or only those of containers. */
+export function chooseServer(report: HostReport, address: HostAddress): Choice {
   const config = configOf(address)
   const candidates = candidatesIn(report, config)
-  if (candidates.length > 1) throw severalServers(candidates, address)
-  if (candidates.length === 1) return candidates[0]
+  if (candidates.length === 1) return { server: candidates[0] }
+  if (candidates.length > 1) {
+    const ambiguity = severalServers(candidates, address)
+    if (!formOneEnsemble(candidates, report)) throw ambiguity
+    // The same member is chosen whichever of them run, so that every command reads the same server list.
+    return { server: candidates.toSorted((a, b) => a.myid! - b.myid!)[0], ambiguity }
+  }
 
   const containers = [...new Set(report.servers.flatMap(({ container }) => container ?? []))]
-  if (containers.length === 0 || config !== undefined) return undefined
+  if (containers.length === 0 || config !== undefined) return { server: undefined }
   const flags = containers.map((container) => `--connect ${container}`).join(' or ')
   const remote = address.scheme === 'ssh' ? ` For Docker, also set DOCKER_HOST=${hostAddressText(address)}.` : ''
   throw new ZkopsError('usage', `ZooKeeper runs only in a container ${placeOf(address)}`, {

@@ -2,17 +2,32 @@
 
 import { type Ensemble, similarity } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
-import { outsideContainers } from './choose.ts'
 import { firstLabel, memberIdOf, type Sighted } from './member-id.ts'
-import type { FoundServer, HostReport } from './report.ts'
+import { distinctServers, type FoundServer, type HostReport, outsideContainers } from './report.ts'
 
 /** Returns the server in `report` that is member `id` of the ensemble of `namedServer`, or else why there is none. */
 export function confirmPeer(id: number, report: HostReport, namedServer: FoundServer): FoundServer | string {
   const servers = outsideContainers(report).filter(({ unread }) => unread?.status !== 'missing')
   const objections = servers.map((server) => findObjection({ server, report }, id, namedServer))
-  const peer = servers.find((_, i) => objections[i] === undefined)
-  if (peer !== undefined) return peer
-  return objections[0] ?? 'has no ZooKeeper server'
+  const peers = distinctServers(servers.filter((_, i) => objections[i] === undefined))
+  const listedPeers = peers.filter(hasList)
+  // A neighbour can have the same id and similar names, or no list. The member's list has the same addresses.
+  const peer = listedPeers.find((server) => sharesAddress(server, namedServer)) ?? listedPeers[0] ?? peers[0]
+  return peer ?? objections[0] ?? 'has no ZooKeeper server'
+}
+
+const hasList = ({ settings }: FoundServer): boolean => Boolean(settings?.ensemble.servers.size)
+
+/** Whether these servers of one host have different ids, and each is listed and confirmed by all the others. */
+export function formOneEnsemble(servers: readonly FoundServer[], report: HostReport): boolean {
+  const isPeerOf = (other: FoundServer, server: FoundServer): boolean => {
+    const { myid } = server
+    if (myid === undefined || myid === other.myid || !other.settings?.ensemble.servers.has(BigInt(myid))) return false
+    // On one host, two lists of an ensemble have no reason to spell an entry differently.
+    const hasSameEntries = hasList(server) && similarity(server.settings!.ensemble, other.settings.ensemble) > 0
+    return hasSameEntries && findObjection({ server, report }, myid, other) === undefined
+  }
+  return servers.every((server) => servers.every((other) => other === server || isPeerOf(other, server)))
 }
 
 /** Returns why `peer` is not member `id`, as a clause that follows the host's name, or undefined if it is. */
@@ -35,6 +50,9 @@ function findObjection(peer: Sighted, id: number, namedServer: FoundServer): str
 /** The addresses that the members' names resolve to on this server's host, without loopback and wildcard addresses. */
 const routableAddresses = ({ resolved }: FoundServer): readonly string[] =>
   resolved.map(({ address }) => address).filter((address) => hostKind(address) === 'other')
+
+const sharesAddress = (server: FoundServer, other: FoundServer): boolean =>
+  routableAddresses(server).some((address) => routableAddresses(other).includes(address))
 
 /**
  * Whether two server lists can describe one ensemble. They may spell their hosts differently, so names are compared by

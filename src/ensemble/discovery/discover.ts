@@ -44,16 +44,16 @@ export function peekAtThisHost(options: Options, address: HostAddress = LOCAL): 
 
 /** Like `peekAtThisHost`, but also tells the user that the command works on this server. */
 export async function selectThisHost(options: Options, address: HostAddress = LOCAL): Promise<ThisHost> {
-  const { server, report } = await peekAtThisHost(options, address)
+  const { server, report, ambiguity } = await peekAtThisHost(options, address)
   if (server !== undefined) {
     reportChosenTarget({
-      description: describeLocal({ server, report }),
+      description: describeLocal({ server, report, ambiguity }),
       isImplicit: true,
       lacksRoot: !report.isRoot,
       widerAddress: sshAddressOf(server),
     })
   }
-  return { server, report }
+  return { server, report, ambiguity }
 }
 
 /** Throws `usage`, `input.*` and `server.refused`. */

@@ -49,7 +49,7 @@ function ensembleName(address: HostAddress): string {
 export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress, sudo: boolean): TargetBase {
   const { pinned } = discovery
   const address = pinned?.address ?? typedAddress
-  const { members, ownId, via, sharedExec } = discovery
+  const { members, ownId, ambiguity, via, sharedExec } = discovery
   const servers = members.map((member) => toInventoryServer(member, discovery))
   const entry: RawEnsemble = { servers, via, exec: sharedExec ?? null }
   const name = ensembleName(address)
@@ -71,6 +71,8 @@ export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress,
     user: undefined,
     config: ownServer?.dataDir,
   } as HostAddress)
+  const runs = ({ reach }: FoundMember): boolean => reach.kind === 'confirmed' && reach.server.process !== undefined
+  const isRunning = ambiguity === undefined ? ownServer?.process !== undefined : members.some(runs)
   return {
     ...target,
     ...(pinned && scopeFields([pinned.scope])),
@@ -81,7 +83,8 @@ export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress,
       sudo,
       place,
       ownId,
-      isRunning: ownServer?.process !== undefined,
+      ambiguity,
+      isRunning,
       entry,
     },
     servers: target.servers.map((listedServer, i) => {

@@ -7,15 +7,15 @@ import { reportChosenTarget } from '../../support/chosen-target.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import { isPlainHost } from '../network/script.ts'
-import { chooseServer, configOf, placeOf, unreadError } from './choose.ts'
+import { type Choice, chooseServer, configOf, placeOf, unreadError } from './choose.ts'
 import { memberIdOf } from './member-id.ts'
-import type { Confirmed, FoundMember, Reach, Way } from './model.ts'
+import type { Confirmed, Discovery, FoundMember, Reach, Way } from './model.ts'
 import type { FoundServer, HostReport } from './report.ts'
 
 /** The server list comes from another host and each member costs a login, so its length is limited. */
 const MAX_MEMBERS = 64
 
-export interface NamedServer extends Confirmed {
+export interface NamedServer extends Confirmed, Pick<Choice, 'ambiguity'> {
   readonly id: number | undefined
 }
 
@@ -33,12 +33,24 @@ export function noServerError(address: HostAddress, { hidesProcesses }: HostRepo
 export function namedServer(address: HostAddress, way: Way, report: HostReport): NamedServer {
   const lacksRoot = address.scheme === 'ssh' && !report.isRoot
   reportChosenTarget({ description: hostAddressText(address), isImplicit: false, lacksRoot })
-  const server = chooseServer(report, address)
+  const { server, ambiguity } = chooseServer(report, address)
   if (server === undefined) throw noServerError(address, report)
+  // A pod or container is addressed as one member.
+  if (ambiguity !== undefined && address.scheme !== 'ssh') throw ambiguity
   if (server.unread !== undefined) throw unreadError(server, address)
   const id = memberIdOf({ server, report })
   if (id === undefined) throw unknownIdError(address)
-  return { kind: 'confirmed', id, way, server, report }
+  return { kind: 'confirmed', id, way, server, report, ambiguity }
+}
+
+/** The fields of a discovery that say which member the address names. */
+export function ownMemberOf({ id, ambiguity }: NamedServer): Pick<Discovery, 'ownId' | 'ambiguity'> {
+  return { ownId: ambiguity === undefined ? id : undefined, ambiguity }
+}
+
+/** The host in the named server's own entry. */
+export function listedHostOf({ id, server }: NamedServer): string | undefined {
+  return id === undefined ? undefined : server.settings?.ensemble.servers.get(BigInt(id))?.addresses[0]?.host
 }
 
 export function unknownIdError(address: HostAddress): ZkopsError {

@@ -2,6 +2,7 @@
 import type { Via } from '../../config/inventory/inventory.ts'
 import type { Scope } from '../../config/inventory/scope.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
+import type { ZkopsError } from '../../support/errors.ts'
 import type { HostAddress } from '../../support/host-address.ts'
 import type { Sighted } from './member-id.ts'
 
@@ -54,8 +55,10 @@ export interface Pinned<Address extends HostAddress = HostAddress> {
 
 export interface Discovery {
   readonly pinned?: Pinned | undefined
-  /** The id of the server that the address names. Undefined if this user cannot tell. */
+  /** The id of the server that the address names. Undefined if this user cannot tell, or if it names several. */
   readonly ownId: number | undefined
+  /** The error for a command that works on one member, if the address names several. */
+  readonly ambiguity?: ZkopsError | undefined
   readonly members: readonly FoundMember[]
   readonly via: Via
   /** The `exec` that also reaches a future member. */

@@ -4,6 +4,8 @@
  *   host NAME                  its addresses follow
  *   placement                  the Uid and NSpid lines and the control groups of the script, or of a server's process
  *   hidden                     the processes of other users cannot be seen
+ *   units                      the output of systemctl show for the units that may be down
+ *   unit NAME CONFIG           the configuration that a unit starts
  *   server ORIGIN REALPATH     begins a server, to which the following sections belong
  *   process PID                its arguments follow
  *   KIND STATUS PATH           its config, dynamic or myid file
@@ -15,7 +17,9 @@ import { buildMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, settingsOf } from '../../config/member.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
+import { groupBy } from '../../support/group.ts'
 import { flagsOfCommand, systemProperties } from '../survey/flags.ts'
+import { downUnitsIn } from './down-units.ts'
 
 export type ReportSection = Pick<Section, 'kind' | 'detail' | 'body'>
 
@@ -49,8 +53,19 @@ export interface HostReport {
   readonly addresses: readonly string[]
   readonly isRoot: boolean
   readonly hidesProcesses: boolean
+  /** The units that are enabled or have failed, and do not run. Only the search for stopped servers finds `config`. */
+  readonly downUnits: readonly { readonly name: string; readonly config: string | undefined }[]
   /** A configuration appears once for each way in which it was found. */
   readonly servers: readonly FoundServer[]
+}
+
+export const outsideContainers = ({ servers }: HostReport): readonly FoundServer[] =>
+  servers.filter(({ container }) => container === undefined)
+
+/** Configurations with the same dataDir describe one server. The first is kept, because its copies are listed later. */
+export function distinctServers(servers: readonly FoundServer[]): readonly FoundServer[] {
+  const byData = groupBy(servers, ({ dataDir, realConfig }) => dataDir ?? realConfig)
+  return [...byData.values()].map(([first]) => first!)
 }
 
 const sectionOf = (sections: readonly ReportSection[], wanted: string): ReportSection | undefined =>
@@ -66,8 +81,17 @@ export function parseReport(sections: readonly ReportSection[]): HostReport {
     addresses: host?.body.match(/\S+/g) ?? [],
     isRoot: uidIn(placement) === 0,
     hidesProcesses: sectionOf(head, 'hidden') !== undefined,
+    downUnits: downUnitsIn(sectionOf(head, 'units')?.body ?? '').map((name) => ({
+      name,
+      config: configOfUnit(head, name),
+    })),
     servers: starts.map((start, i) => serverOf(sections.slice(start, starts[i + 1]), placement)),
   }
+}
+
+function configOfUnit(head: readonly ReportSection[], name: string): string | undefined {
+  const unit = head.find(({ kind, detail }) => kind === 'unit' && detail.startsWith(`${name} `))
+  return unit === undefined ? undefined : withoutBinDetour(unit.detail.slice(name.length + 1))
 }
 
 const MYID_NUMBER = /^\s*\+?(\d{1,15})(\s|$)/

@@ -5,7 +5,7 @@ import { hostKind } from '../../config/topology.ts'
 import { hostAddressText, type SshAddress } from '../../support/host-address.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { askNamed, askPeer } from './ask.ts'
-import { findMembers, namedServer } from './members.ts'
+import { findMembers, listedHostOf, namedServer, ownMemberOf } from './members.ts'
 import type { Discovery, Reach, Search, Way } from './model.ts'
 
 function sshExec({ user, port }: SshAddress, host: string, sudo: boolean): string {
@@ -21,7 +21,7 @@ export async function discoverThroughSsh(address: SshAddress, search: Search): P
   })
   const way = { ...wayTo(address.host), hint: loginHint(address, search.sudo) }
   const named = namedServer(address, way, await askNamed(way, search, address.config))
-  const ownHost = named.server.settings!.ensemble.servers.get(BigInt(named.id!))?.addresses[0]?.host
+  const ownHost = listedHostOf(named)
 
   function reachPeer({ id, host }: TargetServer): Promise<Reach> {
     // A loopback address means the named host, and never this machine.
@@ -30,7 +30,7 @@ export async function discoverThroughSsh(address: SshAddress, search: Search): P
   }
 
   const members = await findMembers(named, reachPeer)
-  return { ownId: named.id, members, via: 'exec', sharedExec: sshExec(address, '{host}', search.sudo) }
+  return { ...ownMemberOf(named), members, via: 'exec', sharedExec: sshExec(address, '{host}', search.sudo) }
 }
 
 function loginHint(address: SshAddress, sudo: boolean): string {

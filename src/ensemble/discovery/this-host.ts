@@ -1,22 +1,24 @@
-/* Finds the server of this host. Its peers are reached through their client ports only. */
+/* Finds the server of this host. Peers on other hosts are reached through their client ports only. */
 
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
+import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { addressesOf } from '../../net/lookup.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { isPlainHost } from '../network/script.ts'
-import { candidatesIn, chooseServer, configOf, unreadError } from './choose.ts'
+import { type Choice, candidatesIn, chooseServer, configOf, unreadError } from './choose.ts'
+import { confirmPeer } from './confirm-peer.ts'
+import { localDownUnits } from './down-units.ts'
 import { localReport } from './local-report.ts'
 import { memberIdOf, type Sighted } from './member-id.ts'
-import { findMembers } from './members.ts'
-import type { Discovery, FoundMember, Search, Way } from './model.ts'
+import { findMembers, listedHostOf, type NamedServer, ownMemberOf } from './members.ts'
+import type { Discovery, FoundMember, Reach, Search, Way } from './model.ts'
 import type { FoundServer, HostReport } from './report.ts'
 
-export interface ThisHost {
-  readonly server: FoundServer | undefined
+export interface ThisHost extends Choice {
   readonly report: HostReport
 }
 
@@ -38,15 +40,17 @@ export async function askThisHost(address: HostAddress, search: Search): Promise
   const isIdentified = (server: FoundServer): boolean => memberIdOf({ server, report }) !== undefined
   const isLocalReportEnough =
     runningServers.length > 0 && runningServers.every(isIdentified) && !search.sudo && !search.isThorough
-  if (!isLocalReportEnough && existsSync('/proc/self')) {
+  const needsScript = !isLocalReportEnough || (config === undefined && (await localDownUnits()).length > 0)
+  if (needsScript && existsSync('/proc/self')) {
     const { askNamed } = await import('./ask.ts')
     report = await askNamed(wayToThisHost(search), search, config)
   }
-  return { server: chooseServer(report, address), report }
+  return { ...chooseServer(report, address), report }
 }
 
 /** Names the chosen server for the user, and says what sudo would add. */
-export function describeLocal({ server, report }: Sighted): string {
+export function describeLocal({ server, report, ambiguity }: Sighted & Choice): string {
+  if (ambiguity !== undefined) return `the ${candidatesIn(report).length} members on this host`
   // The id is shown only for a server that has a server list.
   const id = server.settings?.ensemble.servers.size ? memberIdOf({ server, report }) : undefined
   const isStopped = server.process === undefined && !report.hidesProcesses
@@ -82,10 +86,33 @@ export function sshAddressOf({ settings }: FoundServer): string | undefined {
 /** Lists the members from the local server's configuration, without a login to any peer. Throws `input.*`. */
 export async function discoverFromThisHost(sighted: Sighted, address: HostAddress, search: Search): Promise<Discovery> {
   if (sighted.server.unread !== undefined) throw unreadError(sighted.server, address)
-  const ownId = memberIdOf(sighted)
-  const named = { ...sighted, kind: 'confirmed', id: ownId, way: wayToThisHost(search) } as const
-  const members = await findMembers(named, async () => ({ kind: 'direct' }))
-  return { ownId, members: await Promise.all(members.map(withLocalClientHost)), via: 'direct' }
+  const { ambiguity } = chooseServer(sighted.report, address)
+  const way = wayToThisHost(search)
+  const named: NamedServer = { ...sighted, kind: 'confirmed', id: memberIdOf(sighted), way, ambiguity }
+  const members = await findMembers(named, (entry) => reachPeer(entry, named, search))
+  return { ...ownMemberOf(named), members: await Promise.all(members.map(withLocalClientHost)), via: 'direct' }
+}
+
+/** A peer on this host is confirmed as it is through ssh. Any other is reached through its client port. */
+async function reachPeer({ id, host }: TargetServer, named: NamedServer, search: Search): Promise<Reach> {
+  const { server, report, way } = named
+  const isBesideNamed = host === listedHostOf(named)
+  const isOnThisHost = isBesideNamed || hostKind(host) === 'loopback'
+  const peer = confirmPeer(id, report, server)
+  // The server may be left over from a member that has moved, so its entry must name this host.
+  const isConfirmed = typeof peer !== 'string' && (isOnThisHost || (await resolvesToThisHost(host)))
+  if (isConfirmed) return { kind: 'confirmed', way, server: peer, report }
+  if (!isBesideNamed) return { kind: 'direct' }
+
+  const { askPeer } = await import('./ask.ts')
+  const reach = await askPeer(id, way, server, search)
+  return reach.kind === 'confirmed' ? reach : { kind: 'direct' }
+}
+
+async function resolvesToThisHost(host: string): Promise<boolean> {
+  const addresses = await addressesOf(host).catch(() => [])
+  const localNames = ownNames()
+  return addresses.length > 0 && addresses.every(({ address }) => localNames.has(address) || address.startsWith('127.'))
 }
 
 /**
@@ -95,11 +122,5 @@ export async function discoverFromThisHost(sighted: Sighted, address: HostAddres
 async function withLocalClientHost(member: FoundMember): Promise<FoundMember> {
   const { entry, reach } = member
   if (reach.kind !== 'confirmed' || entry.clientHost !== entry.host) return member
-  const addresses = await addressesOf(entry.host).catch(() => [])
-  const localNames = ownNames()
-  const isLocalAddress = ({ address }: { readonly address: string }): boolean =>
-    localNames.has(address) || address.startsWith('127.')
-  return addresses.length > 0 && addresses.every(isLocalAddress)
-    ? member
-    : { reach, entry: { ...entry, clientHost: 'localhost' } }
+  return (await resolvesToThisHost(entry.host)) ? member : { reach, entry: { ...entry, clientHost: 'localhost' } }
 }

@@ -4,6 +4,7 @@ import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 import { CLIENT_STORES, INVENTORY_TLS, installClientStores } from '../../helpers/hosts/client-tls.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
+import type { Host } from '../../helpers/hosts/host.ts'
 import { PACKAGE } from '../../helpers/hosts/network.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
@@ -13,8 +14,88 @@ const STANDALONE = { members: 1, memberZkops: PACKAGE, properties: { 'server.1':
 const EMBEDDING = `public class Application {
   public static void main(String[] args) { org.apache.zookeeper.server.ZooKeeperServerMain.main(new String[] {"2181", "/tmp/inner"}); }
 }`
+const INSTANCE_UNIT = `[Service]
+User=zookeeper
+Environment=ZOO_LOG_DIR=/var/log/zookeeper
+ExecStart=/opt/zookeeper/bin/zkServer.sh start-foreground /etc/zk/%i/zoo.cfg
+[Install]
+WantedBy=multi-user.target
+`
+
+/** Enables and starts zookeeper@NAME. */
+async function addInstance(host: Host, name: string, id: number, settings: string): Promise<void> {
+  const common = `dataDir=/srv/${name}\nadmin.enableServer=false\ninitLimit=10\nsyncLimit=5\n4lw.commands.whitelist=*`
+  await host.write('/etc/systemd/system/zookeeper@.service', INSTANCE_UNIT)
+  await host.write(`/etc/zk/${name}/zoo.cfg`, `${common}\n${settings}\n`)
+  await host.write(`/srv/${name}/myid`, `${id}\n`)
+  await host.must(`chown -R zookeeper /srv/${name}; systemctl daemon-reload; systemctl enable --now zookeeper@${name}`)
+}
+
+const serves = (host: Host, address: string) =>
+  until(`${address} serves`, async () => (await host.run(`echo srvr | nc ${address}`)).stdout.includes('Mode'))
 
 describeInFull('the wrong target', () => {
+  test('two servers on a host: the one that runs is not preferred', async () => {
+    await using ensemble = await deployEnsemble(STANDALONE)
+    const host = ensemble.host(1)
+    const { type } = operatorShell(host)
+    await ensemble.stop(1)
+    await host.must('systemctl reset-failed')
+    await addInstance(host, 'solr', 1, 'clientPort=2181\nclientPortAddress=127.0.0.1')
+    await serves(host, '127.0.0.1 2181')
+    // The first installation has data, but its unit is neither enabled nor failed.
+    for (const target of ['', '-c ssh://zk1']) await type(`zkops znode ls / ${target}`)
+
+    await addInstance(host, 'kafka', 1, 'clientPort=2181\nclientPortAddress=192.0.2.1')
+    await serves(host, 'zk1 2181')
+    const expectTwoServers = async (): Promise<void> => {
+      for (const line of ['znode create /app --execute', 'data doctor', 'roll restart --sudo --accept downtime']) {
+        for (const target of ['', '-c ssh://zk1']) {
+          expect(await type(`zkops ${line} ${target}`, 2)).toMatch(
+            /there are 2 servers.*kafka\S+ +\(server 1, stopped/s,
+          )
+        }
+      }
+    }
+    await host.must('systemctl stop zookeeper@kafka; systemctl reset-failed')
+    await expectTwoServers()
+    await host.must('systemctl disable zookeeper@kafka; systemctl start zookeeper@kafka')
+    await host.must('systemctl kill --signal KILL zookeeper@kafka')
+    await expectTwoServers()
+  })
+
+  test('three members on a host are one target', async () => {
+    await using ensemble = await deployEnsemble(STANDALONE)
+    const host = ensemble.host(1)
+    const { type } = operatorShell(host)
+    await ensemble.stop(1)
+    await host.must('systemctl reset-failed')
+    const ids = [1, 2, 3]
+    const list = ids.map((id) => `server.${id}=localhost:288${id}:388${id}`).join('\n')
+    for (const id of ids) await addInstance(host, `member${id}`, id, `clientPort=218${id}\n${list}`)
+    for (const id of ids) await serves(host, `127.0.0.1 218${id}`)
+
+    for (const target of ['', '-c ssh://zk1', '-c local:///etc/zk/member2/zoo.cfg']) {
+      expect(await type(`zkops ensemble status ${target}`)).toContain('3 of 3 voters synced')
+    }
+    for (const target of ['', '-c ssh://zk1']) {
+      for (const line of ['data repair --sudo', 'log dump']) {
+        expect(await type(`zkops ${line} ${target}`, 2)).toContain('there are 3 servers')
+      }
+      await type(`zkops restart --sudo ${target}`, 2)
+    }
+    await type('zkops znode create /app --execute')
+    expect(await type('zkops log dump --member 3')).toMatch(/create +\/app/)
+    expect(await type('zkops restart --all --sudo --settle 1s --execute')).toContain('done: 3 steps')
+    await host.must('systemctl stop zookeeper@member1')
+    for (const id of [2, 3]) await serves(host, `127.0.0.1 218${id}`)
+    expect(await type('zkops ensemble status', 1)).toContain('2 of 3 voters synced')
+    await type('zkops init --sudo --execute')
+    expect((await type('cat zkops.yaml')).match(/config: \S+/g)).toEqual(
+      ids.map((id) => `config: /etc/zk/member${id}/zoo.cfg`),
+    )
+  })
+
   test('one host: hidden facts, other names, a second server and an embedded one', async () => {
     await using ensemble = await deployEnsemble(STANDALONE)
     const host = ensemble.host(1)

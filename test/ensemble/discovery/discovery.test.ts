@@ -7,7 +7,7 @@ import { confirmPeer } from '../../../src/ensemble/discovery/confirm-peer.ts'
 import { containerNamed, containersFor } from '../../../src/ensemble/discovery/container-names.ts'
 import { baseOfDiscovery } from '../../../src/ensemble/discovery/inventory.ts'
 import { memberIdOf } from '../../../src/ensemble/discovery/member-id.ts'
-import { findMembers, namedServer } from '../../../src/ensemble/discovery/members.ts'
+import { findMembers, namedServer, ownMemberOf } from '../../../src/ensemble/discovery/members.ts'
 import { podFor } from '../../../src/ensemble/discovery/pods.ts'
 import { parseReport } from '../../../src/ensemble/discovery/report.ts'
 import { containerOf } from '../../../src/net/platform/container.ts'
@@ -39,6 +39,13 @@ function server({
 }
 const host = (...servers) =>
   parseReport([section('host', 'box'), section('placement', '', 'NSpid:\t9'), ...servers.flat()])
+/** A host with one unit, whose state is given as `systemctl show` prints it. */
+const hostWithUnit = (state, config, ...servers) =>
+  host(
+    [section('units', '', `Id=other.service\n${state.replaceAll(' ', '\n')}\n`)],
+    [section('unit', `other.service ${config}`)],
+    ...servers,
+  )
 const hinting = (text) => expect.objectContaining({ code: 'usage', hint: expect.stringContaining(text) })
 
 describe('the server of a host', () => {
@@ -58,20 +65,67 @@ describe('the server of a host', () => {
     ['not that of a container', [server({ placement: 'NSpid:\t7\t1', ...other }), server({ origin: 'service' })]],
     ['not a sandbox', [server(sandbox), server()]],
   ])('is %s', (_, servers) => {
-    expect(chooseServer(host(...servers), LOCAL).config).toBe('/a/zoo.cfg')
+    expect(chooseServer(host(...servers), LOCAL).server.config).toBe('/a/zoo.cfg')
   })
 
   test("is not the unused sample on a broker's host", () => {
     expect(
-      chooseServer(host(server({ origin: 'usual', myid: null, config: '/k/zookeeper.properties' })), LOCAL),
+      chooseServer(host(server({ origin: 'usual', myid: null, config: '/k/zookeeper.properties' })), LOCAL).server,
     ).toBeUndefined()
   })
 
   test.each(['process', 'service'])('must be named if there are several of origin %s', (origin) => {
     const report = host(server({ origin }), server({ origin, ...other }))
     expect(() => chooseServer(report, SSH)).toThrow(hinting('--connect ssh://zk1/b/zoo.cfg'))
-    expect(chooseServer(report, { ...SSH, ...other }).config).toBe(other.config)
+    expect(chooseServer(report, { ...SSH, ...other }).server.config).toBe(other.config)
     expect(() => namedServer({ ...SSH, config: '/c/zoo.cfg' }, WAY, report)).toThrow(/no ZooKeeper server/)
+  })
+
+  const neighbour = { origin: 'service', list: '', ...other }
+
+  test.each([
+    'UnitFileState=enabled SubState=dead',
+    'UnitFileState=generated WantedBy=multi-user.target SubState=exited',
+    'UnitFileState=disabled ActiveState=failed SubState=failed',
+    'UnitFileState=disabled ActiveState=activating SubState=auto-restart',
+  ])('must be named if one runs, and another has data and a unit with %s', (state) => {
+    for (const hidden of [{}, { status: 'denied', myid: null }]) {
+      const report = hostWithUnit(state, other.config, server(), server({ ...neighbour, ...hidden }))
+      expect(() => chooseServer(report, SSH)).toThrow(hinting('--connect ssh://zk1/b/zoo.cfg'))
+    }
+  })
+
+  test.each([
+    ['is disabled', 'UnitFileState=disabled WantedBy= SubState=dead', {}],
+    ['is a disabled init script', 'UnitFileState=generated WantedBy= SubState=dead', {}],
+    ['has no data', 'UnitFileState=enabled SubState=dead', { myid: null }],
+    ['has the same data', 'ActiveState=failed SubState=failed', { data: '/a/zoo.cfg.data' }],
+  ])('is the running one if the other unit %s', (_, state, fields) => {
+    const report = hostWithUnit(state, other.config, server(), server({ ...neighbour, ...fields }))
+    expect(chooseServer(report, SSH)).toMatchObject({ server: { config: '/a/zoo.cfg' } })
+  })
+
+  const besideEachOther = (base) => [1, 2].map((id) => `server.${id}=zk1:${base + id}:${base + id + 10}\n`).join('')
+
+  test('stands for its ensemble, but is not the named member, if the others are its peers', async () => {
+    const list = besideEachOther(2880)
+    const stopped = server({ origin: 'service', list, ...other })
+    const report = hostWithUnit('UnitFileState=enabled', other.config, server({ myid: 2, list }), stopped)
+    const named = namedServer(SSH, WAY, report)
+    expect(named.server.myid).toBe(1)
+    expect(ownMemberOf(named)).toEqual({ ownId: undefined, ambiguity: hinting('--connect ssh://zk1/b/zoo.cfg') })
+    expect(ownMemberOf(namedServer({ ...SSH, ...other }, WAY, report)).ownId).toBe(1)
+  })
+
+  test.each([
+    ['other ports', { list: besideEachOther(4880) }],
+    ['no list', { list: '' }],
+    ['an unlisted id', { myid: 3 }],
+    ['no readable myid', { myid: null }],
+  ])('must be named if a second server has %s', (_, fields) => {
+    const list = besideEachOther(2880)
+    const report = host(server({ list }), server({ myid: 2, list, ...other, ...fields }))
+    expect(() => chooseServer(report, SSH)).toThrow('there are 2 servers')
   })
 
   test.each([
@@ -121,6 +175,15 @@ describe('a peer', () => {
   ])('with the list %j is confirmed', (list) => {
     expect(confirmPeer(2, host(server(), server({ myid: 2, list })), named)).toMatchObject({ myid: 2 })
   })
+
+  test.each([{ list: '' }, { list: listOf('zk1.solr', 'zk2.solr', 'zk3.solr'), network: '10.9.9' }])(
+    'that is stopped is preferred to a running neighbour with its id and %j',
+    (fields) => {
+      const neighbour = server({ myid: 2, config: '/b/zoo.cfg', ...fields })
+      const report = { ...host(neighbour, server({ origin: 'service', myid: 2 })), addresses: ['10.0.0.2'] }
+      expect(confirmPeer(2, report, named)).toMatchObject({ config: '/a/zoo.cfg' })
+    },
+  )
 
   test('supplies its own ports, and the name of a member that lists itself as 0.0.0.0', async () => {
     const own = namedServer(SSH, { ...WAY, host: 'alias' }, host(server({ list: listOf('0.0.0.0', 'zk2') })))
@@ -174,7 +237,18 @@ test.each([
 })
 
 test('any sections parse, to one server for each that begins', () => {
-  const kind = fc.constantFrom('host', 'server', 'process', 'placement', 'config', 'dynamic', 'myid', 'resolved')
+  const kind = fc.constantFrom(
+    'host',
+    'units',
+    'unit',
+    'server',
+    'process',
+    'placement',
+    'config',
+    'dynamic',
+    'myid',
+    'resolved',
+  )
   const sections = fc.array(
     fc.record({ kind, detail: fc.oneof(fc.constant('read /a'), fc.string()), body: fc.string() }),
   )
