@@ -105,10 +105,15 @@ serves() {
   done
   return 1
 }
-# Servers can listen on one port at different addresses, so members with another id are left out.
+# Whether two configurations bind the client port to different addresses and have their own data, so that both can run.
+are_neighbours() {
+  one=$(setting clientPortAddress "$1") other=$(setting clientPortAddress "$2")
+  [ -n "$one" ] && [ -n "$other" ] && [ "$one" != "$other" ] && ! same "$(setting dataDir "$1")" "$(setting dataDir "$2")"
+}
+# Servers can listen on one port at different addresses, so members with another id and neighbours of $1 are left out.
 serving_configs() {
   printf "%s\n" "$servers" | while read -r running file; do
-    if [ ! -f "$file" ] || ! serves "$running" "$file"; then continue; fi
+    if [ ! -f "$file" ] || ! serves "$running" "$file" || { [ -n "$1" ] && are_neighbours "$1" "$file"; }; then continue; fi
     read_identity "$file"
     if [ "${myid:-$id}" = "$id" ] || is_standalone "$file"; then printf "%s\n" "$file"; fi
   done
@@ -116,6 +121,7 @@ serving_configs() {
 is_running() { case $servers$newline in *" $1$newline"*) ;; *) false ;; esac; }
 # Several servers can share a host. One is identified by its data directory or, if none is given, by its id and port.
 # Unless that finds a running server, the process on the client port decides, because its files may have changed.
+# Nothing tells apart two neighbours with that id and port, so neither is chosen.
 # A diagnosis must also find a server whose myid is wrong, so it falls back on the first candidate.
 choose() {
   matched="" moved="" guessed="" first="" seen=""
@@ -132,7 +138,8 @@ choose() {
     [ "$myid" = "$id" ] || continue
     if ! names_port "$file"; then guessed=${guessed:-$file}
     elif [ -n "$given_data" ]; then moved=${moved:-$file}
-    else matched=$file; break; fi
+    elif [ -z "$matched" ]; then matched=$file
+    elif are_neighbours "$matched" "$file"; then return; fi
   done
   if [ -z "$matched" ] || ! is_running "$matched"; then
     sockets=$(listeners)
@@ -162,7 +169,11 @@ for server do
   [ -z "$process" ] || break
   file=${server#* }
   if [ ! -r "$file" ] || [ ! -r "$config" ]; then state=unknown; fi
-  if [ -r "$file" ] && same "$(setting dataDir "$file")" "${data:-$given_data}"; then process=${server%% *}; fi
+  [ -r "$file" ] || continue
+  same "$(setting dataDir "$file")" "${data:-$given_data}" || continue
+  # The same relative dataDir is another directory if it starts elsewhere.
+  case $data in /* | "") base="" ;; *) base=$(base_of "$config" "$data") ;; esac
+  if [ -z "$base" ] || [ ! -e "${server%% *}/cwd" ] || same "$base/$data" "${server%% *}/cwd/$data"; then process=${server%% *}; fi
 done
 if [ -z "$process" ]; then
   section process $state

@@ -92,6 +92,26 @@ test('an id identifies a server only together with its port, and a deleted file 
   expect(await survey({ config })).toMatchObject({ process: { pid }, files: { config: { status: 'missing' } } })
 })
 
+test('chooses neither of two servers with one id and port at different addresses, unless their data is given', async () => {
+  const [kafka, solr] = [install(), install()]
+  for (const [i, { config }] of [kafka, solr].entries()) {
+    writeFileSync(config, `\nclientPortAddress=127.0.0.${i + 1}\n`, { flag: 'a' })
+    await start(config)
+  }
+  expect(await survey({}, { port: 20_181 })).toMatchObject({ configSource: undefined, process: undefined })
+  expect((await survey({ dataDir: solr.data }, { port: 20_181 })).files.config!.path).toBe(solr.config)
+})
+
+test('does not take the process of another server with the same relative dataDir', async () => {
+  const [stopped, running] = [install(), install()]
+  for (const { config } of [stopped, running]) writeFileSync(config, 'dataDir=my data\n')
+  const pid = await start(running.config, [], `sh -c 'cd "$0/.." && exec "$@"' "${running.data}"`)
+  expect(await survey({ config: stopped.config })).toMatchObject({ process: undefined, dataDir: { path: stopped.data } })
+  const copy = join(running.conf, 'copy.cfg')
+  writeFileSync(copy, 'dataDir=my data\n')
+  expect(await survey({ config: copy })).toMatchObject({ process: { pid } })
+})
+
 asRoot("tells whether the server's user can write, and does not take denied for missing", async () => {
   const { config, conf, data, logs } = install()
   chownSync(data, 65_534, 0)
