@@ -32,6 +32,8 @@ export interface Route {
   readonly required: boolean
   /** The change may proceed with a warning if myid cannot be read. */
   readonly plausible: boolean
+  /** The discovery of the ensemble could not reach this member. */
+  readonly hasKnownProblem?: boolean
   probe(): Promise<Probe>
 }
 
@@ -67,6 +69,7 @@ function execRoute(
     subject: `the exec command of server ${member.id}`,
     required: runsDerivedCommand || runsWrittenCommand,
     plausible: overridden || namesHost || namesOwnPod(exec, values),
+    hasKnownProblem: values.execProblem !== undefined,
     probe: () => probeExecutor(exec, values, signal, member.clientPort),
   }
 }

@@ -44,8 +44,11 @@ export async function judgeRoute(route: Route, options: ExecutorOptions): Promis
   }
   if (result.state === 'unreachable' && required) {
     const lostHostAdvice = member.up ? '' : ' If that host is lost, see: zkops help replace-a-dead-disk'
-    const fix = `Correct exec in zkops.yaml: it must run a shell command without a prompt.${advice}${lostHostAdvice}`
-    return refuse(route, 'executor', `${result.detail}. ${fix}`)
+    // If a discovery found no route, there is no zkops.yaml, and the detail has the reason.
+    const execAdvice = route.hasKnownProblem
+      ? ''
+      : ' Correct exec in zkops.yaml: it must run a shell command without a prompt.'
+    return refuse(route, 'executor', `${result.detail}.${execAdvice}${advice}${lostHostAdvice}`)
   }
   return judgeIdentity(route, result, peers, options)
 }

@@ -21,6 +21,7 @@ import { type Refusal, refusal } from '../support/change.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { ownNames } from '../support/own-names.ts'
 import { PLAIN_WORD } from '../support/shell-words.ts'
+import { outsiderRefusal } from './discovery/outsider.ts'
 import type { Target } from './inventory/target.ts'
 import { isLocalHost } from './member-host.ts'
 import { containerSupervisor } from './supervisor/container.ts'
@@ -57,6 +58,8 @@ interface Executor {
 export interface MemberActions {
   /** The sandbox that the members belong to. Null if there is none, or if commands are configured. */
   readonly sandbox: SandboxSpec | null
+  /** Why a change may not act on these members: the target was found through another server, which is not a member. */
+  outsiderRefusal(ids: readonly number[]): Refusal | null
   /** Asks the hosts of these members, unless they have been asked. Throws `usage` if a command contains a secret. */
   observe(members: readonly ActionMember[], signal: AbortSignal): Promise<void>
   /** Until its host has been asked, it has only the written commands. */
@@ -70,7 +73,7 @@ export interface MemberActions {
 }
 
 export interface ActionOptions {
-  readonly target: Pick<Target, 'servers' | 'ensemble' | 'scopes'>
+  readonly target: Pick<Target, 'servers' | 'ensemble' | 'scopes'> & Partial<Pick<Target, 'source'>>
   readonly members: readonly ActionMember[]
   /** A local shell command that restarts a member. */
   readonly exec: string | undefined
@@ -115,6 +118,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
   return {
     sandbox,
     supervisor,
+    outsiderRefusal: (ids) => outsiderRefusal(target.source, ids),
     async observe(selected, signal) {
       const unaskedMembers = selected.filter((member) => canAskHost(member) && !supervisorsById.has(member.id))
       await Promise.all(

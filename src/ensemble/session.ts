@@ -43,6 +43,8 @@ export interface LiveSession {
  * found may belong to another ensemble, so such peers are left out unless no other address remains.
  */
 function sessionAddresses({ source, servers, connect, tls }: Target): Target['connect'] {
+  // A removed server that still runs passes its clients' requests on to the ensemble.
+  if (source.kind === 'host' && source.notMember !== undefined) throw source.notMember
   if (source.kind !== 'host' || !source.isRunning) return connect
   const confirmedHosts = clientAddresses(
     servers.filter(({ config }) => config !== null),

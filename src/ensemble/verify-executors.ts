@@ -17,7 +17,8 @@ export async function verifyExecutors(options: ExecutorOptions): Promise<Judgeme
     Promise.all(routes.map((route) => judgeRoute(route, options))),
     options.actions.observe(selectedMembers, options.signal),
   ])
-  const refusals = judgements.flatMap(({ refused }) => refused ?? [])
+  const outsiderRefusal = options.actions.outsiderRefusal(options.ids)
+  const refusals = [outsiderRefusal, ...judgements.map(({ refused }) => refused)].filter((refused) => refused !== null)
   return {
     refused: refusals.find(({ code }) => code === 'refused.wrong-member') ?? refusals[0] ?? null,
     findings: [

@@ -25,10 +25,10 @@ locate() {
 }
 
 resolve_members() {
-  set -- getent ahosts $(sed -n "s/^[[:space:]]*server[.][0-9]*[[:space:]=:]*\([A-Za-z0-9_][A-Za-z0-9._-]*\):.*/\1/p" "$@")
-  [ $# -gt 2 ] || return 0
-  section resolved
-  timeout 3 "$@"
+  set -- $(sed -n "s/^[[:space:]]*server[.][0-9]*[[:space:]=:]*\([A-Za-z0-9_][A-Za-z0-9._-]*\):.*/\1/p" "$@")
+  [ $# != 0 ] || return 0
+  section resolved "$@"
+  timeout 3 getent ahosts "$@"
 }
 
 # describe ORIGIN CONFIG [/proc/PID]
@@ -65,7 +65,7 @@ show_states() {
   set -f; set -- $1; set +f
   [ $# != 0 ] || return 0
   section units
-  timeout 20 systemctl show -p Id,ActiveState,SubState,UnitFileState,WantedBy -- "$@"
+  timeout 20 systemctl show --all -p Id,ActiveState,SubState,UnitFileState,WantedBy -- "$@"
 }
 
 read -r name </proc/sys/kernel/hostname

@@ -105,6 +105,7 @@ export function selectionOf(
 }
 
 function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {
+  if (base.source.kind === 'host' && base.source.notMember !== undefined) return base.source.notMember
   const missingPortError = (port: string, hint: string): ZkopsError =>
     new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
   if (usesTls) {

@@ -5,6 +5,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { formOneEnsemble } from './confirm-peer.ts'
+import type { Sighted } from './member-id.ts'
 import { distinctServers, type FoundServer, type HostReport, outsideContainers } from './report.ts'
 
 /** A sandbox is never selected implicitly. Its server runs with the logback.xml beside server.N/zoo.cfg. */
@@ -60,6 +61,19 @@ function stoppedCandidates(report: HostReport): readonly FoundServer[] {
 /** Whether the server has a service or data, or has unreadable files that may hide its data. */
 function mayHaveBeenUsed({ origin, data, unread }: FoundServer): boolean {
   return origin === 'service' || data !== 'none' || unread !== undefined
+}
+
+/**
+ * Whether later commands need the path of the server's zoo.cfg: if its host has another server, or if only a running
+ * process leads to it. Otherwise they look for the file, so that it may move with an upgrade.
+ */
+export function needsConfigPath({ server, report }: Sighted): boolean {
+  const usedServers = outsideContainers(report).filter((other) => other.process !== undefined || other.data !== 'none')
+  const hasNeighbour = distinctServers([server, ...usedServers]).length > 1
+  const isFoundWhenStopped = report.servers.some(
+    ({ origin, realConfig }) => ['service', 'usual'].includes(origin) && realConfig === server.realConfig,
+  )
+  return hasNeighbour || !isFoundWhenStopped
 }
 
 export const placeOf = (address: HostAddress): string =>

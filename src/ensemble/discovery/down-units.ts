@@ -32,7 +32,7 @@ export async function localDownUnits(): Promise<readonly string[]> {
   const patterns = idleUnits().map((name) => name.replace('@.', '@*.'))
   if (patterns.length === 0) return []
   const { spawnSync } = await import('node:child_process')
-  const args = ['show', '-p', 'Id,ActiveState,SubState,UnitFileState,WantedBy', '--', ...patterns]
+  const args = ['show', '--all', '-p', 'Id,ActiveState,SubState,UnitFileState,WantedBy', '--', ...patterns]
   return downUnitsIn(spawnSync('systemctl', args, { encoding: 'utf8', timeout: SYSTEMCTL_TIMEOUT_MS }).stdout ?? '')
 }
 

@@ -6,6 +6,7 @@ import { scopeFields } from '../../config/inventory/scope.ts'
 import { hostKind } from '../../config/topology.ts'
 import { type HostAddress, hostAddressText, withoutQuery } from '../../support/host-address.ts'
 import type { Discovery, FoundMember, Way } from './model.ts'
+import { outsiderError } from './outsider.ts'
 
 /**
  * A member that is not confirmed gets the shell command `false` as its `exec`, so that every script fails. Without any
@@ -49,7 +50,7 @@ function ensembleName(address: HostAddress): string {
 export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress, sudo: boolean): TargetBase {
   const { pinned } = discovery
   const address = pinned?.address ?? typedAddress
-  const { members, ownId, ambiguity, via, sharedExec } = discovery
+  const { members, ownId, ambiguity, outsider, via, sharedExec } = discovery
   const servers = members.map((member) => toInventoryServer(member, discovery))
   const entry: RawEnsemble = { servers, via, exec: sharedExec ?? null }
   const name = ensembleName(address)
@@ -76,6 +77,8 @@ export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress,
   return {
     ...target,
     ...(pinned && scopeFields([pinned.scope])),
+    // A copy that runs would pass its clients' writes on to the original ensemble.
+    ...(outsider?.kind === 'copy' ? { connect: [], secureConnect: undefined } : {}),
     source: {
       kind: 'host',
       address,
@@ -84,6 +87,7 @@ export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress,
       place,
       ownId,
       ambiguity,
+      notMember: outsider === undefined ? undefined : outsiderError(outsider),
       isRunning,
       entry,
     },

@@ -53,12 +53,22 @@ export interface Pinned<Address extends HostAddress = HostAddress> {
   readonly scope: Scope
 }
 
+/** A server that is not a member: a `copy` has the id of a member on another host, and an `unlisted` id has no entry. */
+export interface Outsider {
+  readonly kind: 'copy' | 'unlisted'
+  readonly why: string
+  /** The host of a member, if one is known. */
+  readonly memberHost: string | undefined
+}
+
 export interface Discovery {
   readonly pinned?: Pinned | undefined
   /** The id of the server that the address names. Undefined if this user cannot tell, or if it names several. */
   readonly ownId: number | undefined
   /** The error for a command that works on one member, if the address names several. */
   readonly ambiguity?: ZkopsError | undefined
+  /** Set if the named server is not a member. */
+  readonly outsider?: Outsider | undefined
   readonly members: readonly FoundMember[]
   readonly via: Via
   /** The `exec` that also reaches a future member. */

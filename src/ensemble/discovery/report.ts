@@ -9,15 +9,17 @@
  *   server ORIGIN REALPATH     begins a server, to which the following sections belong
  *   process PID                its arguments follow
  *   KIND STATUS PATH           its config, dynamic or myid file
- *   resolved                   the output of getent ahosts for the members' names
+ *   resolved NAME...           the output of getent ahosts for the members' names
  *   data                       its dataDir has a version-2
  */
+import { isIP } from 'node:net'
 import { posix } from 'node:path'
 import { buildMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, settingsOf } from '../../config/member.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import { groupBy } from '../../support/group.ts'
+import { unbracketed } from '../../support/host-port.ts'
 import { flagsOfCommand, systemProperties } from '../survey/flags.ts'
 import { downUnitsIn } from './down-units.ts'
 
@@ -38,7 +40,7 @@ export interface FoundServer {
   readonly dataDir: string | undefined
   readonly myid: number | undefined
   readonly data: 'present' | 'none' | 'denied'
-  /** The addresses that the members' names have on this host, by canonical name. */
+  /** The addresses that the members' names have on this host. If some have none, the names are the canonical ones. */
   readonly resolved: readonly { readonly name: string; readonly address: string }[]
 }
 
@@ -118,7 +120,7 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
     dataDir: myid === undefined ? undefined : posix.dirname(myid.path),
     myid: id === undefined ? undefined : Number(id),
     data: dataState(hasData, myid),
-    resolved: resolvedIn(sectionOf(sections, 'resolved')?.body ?? ''),
+    resolved: resolvedIn(sectionOf(sections, 'resolved')),
   }
 }
 
@@ -153,13 +155,27 @@ function settingsFrom(config: FileReading, dynamic: FileReading | undefined, wor
   return { ...buildMember(file, parse(config), null, stored), flags }
 }
 
-/** getent prints a name only beside its first address. */
-function resolvedIn(text: string): FoundServer['resolved'] {
-  let name = ''
-  return [...text.matchAll(/^(\S+) +STREAM *(\S*)/gm)].map(([, address, canonical]) => {
-    name = canonical || name
-    return { name, address: address! }
+/** getent prints a canonical name beside the first address of each name that it was given, and nothing for an unknown one. */
+function resolvedIn(section: ReportSection | undefined): FoundServer['resolved'] {
+  const lines = [...(section?.body ?? '').matchAll(/^(\S+) +STREAM *(\S*)/gm)]
+  const canonicalNames = lines.flatMap(([, , canonical]) => canonical || [])
+  const givenNames = section?.detail.match(/\S+/g) ?? []
+  const names = givenNames.length === canonicalNames.length ? givenNames : canonicalNames
+  let index = -1
+  return lines.map(([, address, canonical]) => {
+    if (canonical) index++
+    return { name: names[index] ?? '', address: address! }
   })
+}
+
+/** The addresses of a host in a server list, which is a name or an address itself. */
+export function addressesFor(host: string, { resolved }: Pick<FoundServer, 'resolved'>): readonly string[] {
+  if (isIP(unbracketed(host)) !== 0) return [unbracketed(host)]
+  const named = (matches: (name: string) => boolean): readonly string[] =>
+    resolved.filter(({ name }) => matches(name.toLowerCase())).map(({ address }) => address)
+  const exactMatches = named((name) => name === host.toLowerCase())
+  // A canonical name may add a domain.
+  return exactMatches.length > 0 ? exactMatches : named((name) => name.startsWith(`${host.toLowerCase()}.`))
 }
 
 /** The effective uid, which is the second number of the Uid line. */

@@ -1,12 +1,21 @@
 /* Finds an ensemble from an ssh:// address. The peers are reached by their names, with the same user and port. */
+import { isIP } from 'node:net'
 import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { hostAddressText, type SshAddress } from '../../support/host-address.ts'
 import { unbracketed } from '../../support/host-port.ts'
+import { isPlainHost } from '../network/script.ts'
 import { askNamed, askPeer } from './ask.ts'
+import { placeOf } from './choose.ts'
 import { findMembers, listedHostOf, namedServer, ownMemberOf } from './members.ts'
 import type { Discovery, Reach, Search, Way } from './model.ts'
+import { withStanding } from './outsider.ts'
+import { addressesFor } from './report.ts'
+import { type Holder, judgeStanding, type Listing, listOf } from './standing.ts'
+
+/** The errors of ssh, and of a jump host, for a name that does not resolve. */
+const UNRESOLVED = /Could not resolve hostname|Name or service not known|failure in name resolution/
 
 function sshExec({ user, port }: SshAddress, host: string, sudo: boolean): string {
   const destination = user === undefined ? host : `${user}@${host}`
@@ -23,14 +32,42 @@ export async function discoverThroughSsh(address: SshAddress, search: Search): P
   const named = namedServer(address, way, await askNamed(way, search, address.config))
   const ownHost = listedHostOf(named)
 
+  /** The name is tried first, because ~/.ssh/config may have an entry for it. */
+  async function reachHost(id: number, host: string, addresses: readonly string[]): Promise<Reach> {
+    const byName = await askPeer(id, wayTo(unbracketed(host)), named.server, search)
+    if (byName.kind !== 'silent' || !UNRESOLVED.test(byName.why)) return byName
+    const resolved = addresses.find((candidate) => isIP(candidate) !== 0 && hostKind(candidate) === 'other')
+    const reach = resolved === undefined ? byName : await askPeer(id, wayTo(resolved), named.server, search)
+    return 'why' in reach ? { ...reach, why: withHostEntry(reach.why, host, resolved) } : reach
+  }
+
   function reachPeer({ id, host }: TargetServer): Promise<Reach> {
     // A loopback address means the named host, and never this machine.
     const sharesHost = hostKind(host) !== 'other' || host === ownHost
-    return askPeer(id, sharesHost ? way : wayTo(unbracketed(host)), named.server, search)
+    if (sharesHost) return askPeer(id, way, named.server, search)
+    return reachHost(id, host, addressesFor(host, named.server))
+  }
+
+  async function findHolder({ host, addresses }: Listing): Promise<Holder> {
+    if (unbracketed(host) === address.host) return 'self'
+    // The name may come from a peer's list, which was not validated.
+    const reach = isPlainHost(host) ? await reachHost(named.id!, host, addresses) : undefined
+    if (reach?.kind !== 'confirmed') return 'unknown'
+    return reach.report.addresses.join() === named.report.addresses.join() ? 'self' : 'other'
   }
 
   const members = await findMembers(named, reachPeer)
-  return { ...ownMemberOf(named), members, via: 'exec', sharedExec: sshExec(address, '{host}', search.sudo) }
+  const peerLists = members.flatMap(({ entry, reach }) =>
+    reach.kind === 'confirmed' && entry.id !== named.id ? listOf(reach.server) : [],
+  )
+  const standing = await judgeStanding({ ...named, id: named.id!, place: placeOf(address) }, peerLists, findHolder)
+  const sharedExec = sshExec(address, '{host}', search.sudo)
+  return withStanding({ ...ownMemberOf(named), members, via: 'exec', sharedExec }, way, standing)
+}
+
+function withHostEntry(why: string, host: string, resolved = 'ADDRESS'): string {
+  const remedy = `add "Host ${host}" with "HostName ${resolved}" and the login for that host to ~/.ssh/config`
+  return `${why.replace(/\.$/, '')}. The name ${host} does not resolve on this machine: ${remedy}`
 }
 
 function loginHint(address: SshAddress, sudo: boolean): string {

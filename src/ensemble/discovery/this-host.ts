@@ -13,9 +13,11 @@ import { type Choice, candidatesIn, chooseServer, configOf, unreadError } from '
 import { confirmPeer } from './confirm-peer.ts'
 import { localDownUnits } from './down-units.ts'
 import { localReport } from './local-report.ts'
+import { localStanding } from './local-standing.ts'
 import { memberIdOf, type Sighted } from './member-id.ts'
 import { findMembers, listedHostOf, type NamedServer, ownMemberOf } from './members.ts'
 import type { Discovery, FoundMember, Reach, Search, Way } from './model.ts'
+import { withStanding } from './outsider.ts'
 import type { FoundServer, HostReport } from './report.ts'
 
 export interface ThisHost extends Choice {
@@ -90,7 +92,13 @@ export async function discoverFromThisHost(sighted: Sighted, address: HostAddres
   const way = wayToThisHost(search)
   const named: NamedServer = { ...sighted, kind: 'confirmed', id: memberIdOf(sighted), way, ambiguity }
   const members = await findMembers(named, (entry) => reachPeer(entry, named, search))
-  return { ...ownMemberOf(named), members: await Promise.all(members.map(withLocalClientHost)), via: 'direct' }
+  const entries = members.map(({ entry }) => entry)
+  const [localMembers, standing] = await Promise.all([
+    Promise.all(members.map(withLocalClientHost)),
+    named.id === undefined ? undefined : localStanding({ ...sighted, id: named.id }, entries, search),
+  ])
+  const discovery: Discovery = { ...ownMemberOf(named), members: localMembers, via: 'direct' }
+  return standing === undefined ? discovery : withStanding(discovery, way, standing)
 }
 
 /** A peer on this host is confirmed as it is through ssh. Any other is reached through its client port. */

@@ -183,7 +183,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.wrong-member': {
     summary: 'A command would reach another member.',
-    cause: 'The myid or the pod that it reaches belongs to another server.',
+    cause:
+      'The myid or the pod that it reaches belongs to another server, or the named server is a copy of a member or was removed.',
     remedy:
       'Correct the command, or myid if it was edited. For StatefulSet pods, use {pod} or {ordinal} instead of {id}.',
   },

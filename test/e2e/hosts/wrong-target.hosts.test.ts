@@ -6,6 +6,7 @@ import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { PACKAGE } from '../../helpers/hosts/network.ts'
+import { installZooKeeper } from '../../helpers/hosts/server.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 
@@ -48,6 +49,8 @@ describeInFull('the wrong target', () => {
 
     await addInstance(host, 'kafka', 1, 'clientPort=2181\nclientPortAddress=192.0.2.1')
     await serves(host, 'zk1 2181')
+    await type('zkops init ssh://zk1/etc/zk/kafka/zoo.cfg --sudo --inventory saved.yaml --execute')
+    await type('zkops znode create /kafka --inventory saved.yaml --execute')
     const expectTwoServers = async (): Promise<void> => {
       for (const line of ['znode create /app --execute', 'data doctor', 'roll restart --sudo --accept downtime']) {
         for (const target of ['', '-c ssh://zk1']) {
@@ -62,6 +65,107 @@ describeInFull('the wrong target', () => {
     await host.must('systemctl disable zookeeper@kafka; systemctl start zookeeper@kafka')
     await host.must('systemctl kill --signal KILL zookeeper@kafka')
     await expectTwoServers()
+
+    const solrState = () => host.must('cat /etc/zk/solr/zoo.cfg; systemctl show -p MainPID zookeeper@solr')
+    const stateBefore = await solrState()
+    const roll = 'zkops roll config --set maxClientCnxns=7 --accept downtime --settle 1s --execute'
+    // An earlier release saved no path.
+    await type('sed "s/, config: [^,}]*//" saved.yaml >old.yaml && ! grep config: old.yaml')
+    await type(`! ${roll} --inventory old.yaml`)
+    expect(await type('zkops log dump --member 1 --inventory saved.yaml')).toMatch(/create +\/kafka/)
+    expect(await type('zkops data repair --member 1 --inventory saved.yaml --dry-run')).not.toContain('solr')
+    await type(`${roll} --inventory saved.yaml`)
+    expect(await host.read('/etc/zk/kafka/zoo.cfg')).toContain('maxClientCnxns=7')
+    expect(await solrState()).toBe(stateBefore)
+  })
+
+  test("a copy of a member's host is no member, but a member behind a translated address is", async () => {
+    await using ensemble = await deployEnsemble({ memberZkops: PACKAGE })
+    const operator = operatorShell(ensemble.operator)
+    await operator.type('zkops znode create /app original --execute && rm zkops.yaml')
+    const copy = await ensemble.network.start('zk5', { zkops: PACKAGE })
+    await installZooKeeper(copy, '3.9')
+    const files = 'etc/zookeeper etc/systemd/system/zookeeper.service var/lib/zookeeper var/lib/zookeeper-log'
+    const archive = await ensemble.host(2).must(`tar -C / -cz ${files} | base64`)
+    await copy.must('base64 -d | tar -C / -xz; systemctl daemon-reload', { input: archive })
+
+    const expectRefusals = async (): Promise<void> => {
+      for (const [{ type }, target] of [
+        [operatorShell(copy), ''],
+        [operator, '-c ssh://zk5'],
+      ] as const) {
+        for (const line of ['znode set /app copy --execute', 'ensemble status', 'restart 3 --sudo', 'init --execute']) {
+          expect(await type(`zkops ${line} ${target}`, 5)).toContain('its myid is 2, but server.2 is another host, zk2')
+        }
+        expect(await type(`zkops log dump --sudo ${target}`)).toMatch(/create +\/app/)
+      }
+    }
+    await expectRefusals()
+    const withWildcard = `sed -i s/=zk2:/=0.0.0.0:/ ${CONFIG}`
+    await copy.must(`cp ${CONFIG} /root; ${withWildcard}`)
+    await expectRefusals()
+    await copy.must(`cp /root/zoo.cfg ${CONFIG}`)
+    await ensemble.stop(2)
+    await ensemble.serving(1, 3)
+    await expectRefusals()
+    const [advice] = /--connect \S+\w/.exec(await operator.type('zkops ensemble status -c ssh://zk5', 5))!
+    expect(await operator.type(`zkops znode get /app ${advice}`)).toContain('original')
+
+    // The address of zk2 is now translated to another one, and its host has another name.
+    const member = ensemble.host(2)
+    await member.must(`set -e; hostname inner; echo quorumListenOnAllIPs=true >>${CONFIG}
+      ip address del 192.0.2.2/24 dev eth0; ip address add 192.0.2.12/24 dev eth0
+      ip route add local 192.0.2.2 dev lo`)
+    const onMember = operatorShell(member)
+    const expectMember = async (status: string, exitCode: number): Promise<void> => {
+      expect(await onMember.type('zkops ensemble status', exitCode)).toContain(status)
+      expect(await operator.type('zkops ensemble status -c ssh://zk12', exitCode)).toContain(status)
+      expect(await onMember.type('zkops znode get /app')).toContain('original')
+    }
+    await expectMember('2 of 3 voters synced', 1)
+    await member.must(`${withWildcard}; systemctl start zookeeper`)
+    await ensemble.serving()
+    await expectMember('3 of 3 voters synced', 0)
+  })
+
+  test('a removed member says so, and changes only itself', async () => {
+    await using ensemble = await deployEnsemble({ members: 4, reconfig: true, memberZkops: PACKAGE })
+    const operator = operatorShell(ensemble.operator)
+    await operator.type('zkops znode create /app --execute && rm zkops.yaml')
+    const login = '--auth-user super --password-file super.password'
+    await operator.type(`zkops reconfig remove 4 -c ssh://zk4 --sudo ${login} --execute`)
+
+    for (const [{ type }, target] of [
+      [operatorShell(ensemble.host(4)), ''],
+      [operator, '-c ssh://zk4'],
+    ] as const) {
+      expect(await type(`zkops ensemble status ${target} || :`)).toMatch(/server 4 .* is not a member: it was removed/)
+      expect(await type(`zkops znode rm /app --execute ${target}`, 5)).toContain('--connect ssh://zk1')
+      expect(await type(`zkops log dump ${target}`)).toMatch(/create +\/app/)
+    }
+    expect(await operator.type('zkops restart 3 -c ssh://zk4 --sudo --execute', 5)).toContain('--connect ssh://zk1')
+    expect(await ensemble.starts(3)).toBe(1)
+  })
+
+  test('peers whose names only the members resolve', async () => {
+    const properties = Object.fromEntries([1, 2, 3].map((id) => [`server.${id}`, `node${id}.internal:2888:3888`]))
+    const prepare = async (host: Host) =>
+      void (await host.must('for id in 1 2 3; do echo 192.0.2.$id host$id.example node$id.internal; done >>/etc/hosts'))
+    await using ensemble = await deployEnsemble({ properties, prepare })
+    const { type } = operatorShell(ensemble.operator)
+    await type('rm zkops.yaml')
+    expect(await type('zkops ensemble status -c ssh://zk1')).toContain('3 of 3 voters synced')
+    await type('zkops init ssh://zk1 --sudo --inventory saved.yaml --execute')
+    expect(await type('cat saved.yaml')).toContain('ssh 192.0.2.3 sudo')
+    expect(await type('zkops restart --all --inventory saved.yaml --settle 1s --execute')).toContain('done: 3 steps')
+
+    await ensemble.operator.write('.ssh/config', 'Host 192.0.2.3\n  Port 23\n', 'admin')
+    const refusal = await type('zkops restart --all -c ssh://zk1 --sudo --dry-run', 5)
+    expect(refusal).not.toContain('zkops.yaml')
+    const [, name, address] = /"(Host \S+)"\s+with\s+"(HostName \S+)"/.exec(refusal)!
+    expect(await type('zkops ensemble status -c ssh://zk1 || :')).toContain(name)
+    await type(`printf '%s\\n' '${name}' '${address}' >>.ssh/config`)
+    await type('zkops restart --all -c ssh://zk1 --sudo --dry-run')
   })
 
   test('three members on a host are one target', async () => {
@@ -91,7 +195,7 @@ describeInFull('the wrong target', () => {
     for (const id of [2, 3]) await serves(host, `127.0.0.1 218${id}`)
     expect(await type('zkops ensemble status', 1)).toContain('2 of 3 voters synced')
     await type('zkops init --sudo --execute')
-    expect((await type('cat zkops.yaml')).match(/config: \S+/g)).toEqual(
+    expect((await type('cat zkops.yaml')).match(/config: \S+cfg/g)).toEqual(
       ids.map((id) => `config: /etc/zk/member${id}/zoo.cfg`),
     )
   })

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { chooseServer } from '../../../src/ensemble/discovery/choose.ts'
+import { chooseServer, needsConfigPath } from '../../../src/ensemble/discovery/choose.ts'
 import { confirmPeer } from '../../../src/ensemble/discovery/confirm-peer.ts'
 import { containerNamed, containersFor } from '../../../src/ensemble/discovery/container-names.ts'
 import { baseOfDiscovery } from '../../../src/ensemble/discovery/inventory.ts'
@@ -103,6 +103,16 @@ describe('the server of a host', () => {
   ])('is the running one if the other unit %s', (_, state, fields) => {
     const report = hostWithUnit(state, other.config, server(), server({ ...neighbour, ...fields }))
     expect(chooseServer(report, SSH)).toMatchObject({ server: { config: '/a/zoo.cfg' } })
+  })
+
+  test.each([
+    ['a neighbour with data', true, [server({ origin: 'service' }), server(neighbour)]],
+    ['no unit and no usual place', true, []],
+    ['an unused package', false, [server({ origin: 'service' }), server({ ...neighbour, myid: null })]],
+    ['a copy of its file', false, [server({ origin: 'usual' }), server({ ...neighbour, data: '/a/zoo.cfg.data' })]],
+  ])('with %s needs a saved path: %s', (_, isNeeded, others) => {
+    const report = host(server(), ...others)
+    expect(needsConfigPath({ server: report.servers[0], report })).toBe(isNeeded)
   })
 
   const besideEachOther = (base) => [1, 2].map((id) => `server.${id}=zk1:${base + id}:${base + id + 10}\n`).join('')

@@ -106,7 +106,10 @@ test('does not take the process of another server with the same relative dataDir
   const [stopped, running] = [install(), install()]
   for (const { config } of [stopped, running]) writeFileSync(config, 'dataDir=my data\n')
   const pid = await start(running.config, [], `sh -c 'cd "$0/.." && exec "$@"' "${running.data}"`)
-  expect(await survey({ config: stopped.config })).toMatchObject({ process: undefined, dataDir: { path: stopped.data } })
+  expect(await survey({ config: stopped.config })).toMatchObject({
+    process: undefined,
+    dataDir: { path: stopped.data },
+  })
   const copy = join(running.conf, 'copy.cfg')
   writeFileSync(copy, 'dataDir=my data\n')
   expect(await survey({ config: copy })).toMatchObject({ process: { pid } })

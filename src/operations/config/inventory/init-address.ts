@@ -4,8 +4,10 @@ import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { podOfHost } from '../../../config/inventory/pod.ts'
 import { DEFAULT_TIMEOUT_MS } from '../../../config/inventory/target.ts'
 import { hostKind } from '../../../config/topology.ts'
+import { needsConfigPath } from '../../../ensemble/discovery/choose.ts'
 import { clientHostOf, ownExec } from '../../../ensemble/discovery/inventory.ts'
-import type { Confirmed, Discovery, FoundMember } from '../../../ensemble/discovery/model.ts'
+import type { Discovery, FoundMember } from '../../../ensemble/discovery/model.ts'
+import { outsiderError } from '../../../ensemble/discovery/outsider.ts'
 import { isListening } from '../../../net/listening.ts'
 import { addressesOf } from '../../../net/lookup.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -20,7 +22,8 @@ export async function discoverInventory(
   name: string,
   timeoutMs = DEFAULT_TIMEOUT_MS,
 ): Promise<LiveInventory> {
-  const { members, sharedExec } = discovery
+  const { members, sharedExec, outsider } = discovery
+  if (outsider !== undefined) throw outsiderError(outsider)
   const refutations = members.flatMap(({ reach }) => (reach.kind === 'refuted' ? reach.why : []))
   if (refutations.length > 0) {
     throw new ZkopsError('refused.wrong-member', refutations.join('; '), {
@@ -52,15 +55,8 @@ function serverOverrides(
     exec: ownExec(reach.way, server.host, discovery),
     clientHost: server.clientHost === server.host ? undefined : server.clientHost,
     pod: pod === podOfHost(server.host, allServers) ? undefined : pod,
-    ...(reach.kind === 'confirmed' && !isFoundWhenStopped(reach) ? { config: reach.server.config } : {}),
+    ...(reach.kind === 'confirmed' && needsConfigPath(reach) ? { config: reach.server.config } : {}),
   }
-}
-
-/** Whether a service definition or a usual location leads to the zoo.cfg, so that no running process is needed. */
-function isFoundWhenStopped({ server, report }: Confirmed): boolean {
-  return report.servers.some(
-    ({ origin, realConfig }) => ['service', 'usual'].includes(origin) && realConfig === server.realConfig,
-  )
 }
 
 /**

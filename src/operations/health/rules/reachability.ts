@@ -2,7 +2,13 @@
 
 import { memberKey, memberName, memberStateText, type Overview } from '../../../ensemble/overview.ts'
 import { isCountedByLeader } from '../../../ensemble/reachability.ts'
-import { type ObservedMember, platformOf, sessionTimeoutOf, stateOf } from '../../../net/observe/model.ts'
+import {
+  type ObservedMember,
+  platformOf,
+  routeFailureOf,
+  sessionTimeoutOf,
+  stateOf,
+} from '../../../net/observe/model.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
 import { allOf, knownRoles, knownVoters, memberNeed, reports } from '../coverage.ts'
@@ -32,6 +38,8 @@ function unresolvedIssues({ members }: Overview): readonly Issue[] {
 
 /** The platform reports a stopped container, but the ensemble shows that the member may be running. */
 const OTHER_CONTAINER = 'Check that exec in zkops.yaml names the pod or container of this member, in the right context.'
+const BROKEN_ROUTE =
+  "Restore the access to the member's host. To accept a partial view, pass --skip member-unreachable to the health check."
 
 function networkIssues(overview: Overview): readonly Issue[] {
   return overview.members
@@ -41,6 +49,7 @@ function networkIssues(overview: Overview): readonly Issue[] {
       const platform = platformOf(member)
       const causeByDesign = configuredCause(member)
       const why = causeByDesign ?? member.failures.at(-1)?.message ?? 'no response'
+      const routeRemedy = routeFailureOf(member) === undefined ? undefined : BROKEN_ROUTE
       const quorumNote = overview.hasQuorum ? ', but the ensemble has a quorum' : ''
       const state = isSynced ? 'the leader counts it as synced' : `its state is unknown${quorumNote}`
       return {
@@ -49,7 +58,7 @@ function networkIssues(overview: Overview): readonly Issue[] {
         member,
         message: memberStateText(memberName(member), `not reachable from here (${why}); ${state}`),
         evidence: { countedByLeader: isSynced },
-        remedy: platform?.state === 'down' ? OTHER_CONTAINER : platform?.remedy,
+        remedy: platform?.state === 'down' ? OTHER_CONTAINER : (platform?.remedy ?? routeRemedy),
       }
     })
 }
