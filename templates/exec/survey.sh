@@ -1,7 +1,7 @@
 #!/bin/sh
 # Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS INSTALLATION [PATH...]
 # Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs, and INSTALLATION the whole record
-# of the installation. The script only reads. It follows processes.sh, and either installation.sh or container.sh.
+# of the installation. The script only reads. It follows processes.sh, and either installation.sh and neighbours.sh, or container.sh.
 # Each PATH is a further file that the server would open.
 # "section" and "try" come from src/net/remote/frame.ts, and src/ensemble/survey/parse.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC2154,SC3013 # Process directories have plain names, and every shell has -ef.
@@ -105,15 +105,10 @@ serves() {
   done
   return 1
 }
-# Whether two configurations bind the client port to different addresses and have their own data, so that both can run.
-are_neighbours() {
-  one=$(setting clientPortAddress "$1") other=$(setting clientPortAddress "$2")
-  [ -n "$one" ] && [ -n "$other" ] && [ "$one" != "$other" ] && ! same "$(setting dataDir "$1")" "$(setting dataDir "$2")"
-}
 # Servers can listen on one port at different addresses, so members with another id and neighbours of $1 are left out.
 serving_configs() {
   printf "%s\n" "$servers" | while read -r running file; do
-    if [ ! -f "$file" ] || ! serves "$running" "$file" || { [ -n "$1" ] && are_neighbours "$1" "$file"; }; then continue; fi
+    if [ ! -f "$file" ] || ! serves "$running" "$file" || ! may_be_one "$1" "$file"; then continue; fi
     read_identity "$file"
     if [ "${myid:-$id}" = "$id" ] || is_standalone "$file"; then printf "%s\n" "$file"; fi
   done
@@ -139,11 +134,11 @@ choose() {
     if ! names_port "$file"; then guessed=${guessed:-$file}
     elif [ -n "$given_data" ]; then moved=${moved:-$file}
     elif [ -z "$matched" ]; then matched=$file
-    elif are_neighbours "$matched" "$file"; then return; fi
+    elif ! may_be_one "$matched" "$file"; then return; fi
   done
   if [ -z "$matched" ] || ! is_running "$matched"; then
     sockets=$(listeners)
-    serving=$(serving_configs)
+    serving=$(serving_configs "$matched")
     case $serving in "" | *"$newline"*) ;; *) matched=$serving ;; esac
     # A file with another dataDir was edited if its server runs. Otherwise it belongs to another installation.
     if is_running "$moved" || { [ -n "$sockets" ] && [ ! -r /proc/1/cmdline ]; }; then matched=${matched:-$moved}; fi
@@ -169,11 +164,7 @@ for server do
   [ -z "$process" ] || break
   file=${server#* }
   if [ ! -r "$file" ] || [ ! -r "$config" ]; then state=unknown; fi
-  [ -r "$file" ] || continue
-  same "$(setting dataDir "$file")" "${data:-$given_data}" || continue
-  # The same relative dataDir is another directory if it starts elsewhere.
-  case $data in /* | "") base="" ;; *) base=$(base_of "$config" "$data") ;; esac
-  if [ -z "$base" ] || [ ! -e "${server%% *}/cwd" ] || same "$base/$data" "${server%% *}/cwd/$data"; then process=${server%% *}; fi
+  if [ -r "$file" ] && same "$(setting dataDir "$file")" "${data:-$given_data}" && shares_base "${server%% *}"; then process=${server%% *}; fi
 done
 if [ -z "$process" ]; then
   section process $state

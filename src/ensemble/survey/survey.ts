@@ -45,7 +45,9 @@ export async function surveyHost(executor: Executor, options: SurveyOptions): Pr
  * Assembles the script. A container gets a smaller library: it has no services, and kubectl puts the script in a URL.
  */
 export function surveyScript(isContainer: boolean): string {
-  const library = isContainer ? ['processes', 'container'].map(packagedScript) : [installationLibrary()]
+  const library = isContainer
+    ? ['processes', 'container'].map(packagedScript)
+    : [installationLibrary(), packagedScript('neighbours')]
   return [...library, packagedScript('survey')].join('\n')
 }
 
