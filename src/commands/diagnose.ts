@@ -106,8 +106,7 @@ export default class Diagnose extends ZkopsCommand {
     })
 
     if (!this.jsonEnabled()) this.print(diagnoseText(result, this.stdoutTerminal.style, flags.all))
-    // Findings show their remedy only if they are more than a note.
-    if (evidence === 'hosts' && result.findings.every(({ severity }) => severity === 'info')) this.noteOtherHosts()
+    if (hasOnlyNotes(result)) this.noteOtherHosts()
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
       const { diagnosePage } = await import('../render/diagnose/page.ts')
       return diagnosePage(result, pageInfo)
@@ -124,3 +123,6 @@ export default class Diagnose extends ZkopsCommand {
     return defaultEvidence(paths, target, { hasTargetFlag: isNamed })
   }
 }
+
+/** The text has no remedy for a note, such as the one for members whose hosts were not read. */
+const hasOnlyNotes = ({ findings }: DiagnoseResult): boolean => findings.every(({ severity }) => severity === 'info')
