@@ -47,7 +47,7 @@ export function defaultSource(flags: TargetFlags, targets: Resolver) {
     const input = await findDefaultInput(selector, { inPlace: true, members: 'first' }, targets)
     return filesOf({ ...selector, ...input }, targets)
   }
-  return { connect: flags.connect, sudo: flags.sudo, files }
+  return { ...selector, files }
 }
 
 /** The ensemble whose chroot and `backup` settings apply to a tree, in the form that `openInput` takes. */

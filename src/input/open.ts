@@ -6,13 +6,13 @@
 
 import type { RepositorySource, TreeRequest } from '../backup/source.ts'
 import type { TargetBase } from '../config/inventory/build-target.ts'
-import type { LazyTarget } from '../config/inventory/target.ts'
+import type { LazyTarget, Selector } from '../config/inventory/target.ts'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
 import type { ReadLogsOptions, ReadOptions } from '../datadir/read/read-logs.ts'
 import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../datadir/resolve/layout.ts'
 import type { Finding } from '../support/finding.ts'
-import { requireLocalPaths } from '../support/host-address.ts'
+import { requireOnlyPaths } from '../support/host-address.ts'
 import { openMember } from './common-steps.ts'
 import { logInput } from './logs.ts'
 import type { MemberLocation } from './member/open.ts'
@@ -30,10 +30,8 @@ export interface DefaultFiles {
   readonly member: MemberSelection | undefined
 }
 
-/** The files of the command's target. `connect` and `sudo` are the flags that cannot apply to a path. */
-export interface DefaultSource {
-  readonly connect?: string | undefined
-  readonly sudo?: boolean | undefined
+/** The files of the command's target. The flags that select it cannot be combined with a path. */
+export interface DefaultSource extends Selector {
   files(): Promise<DefaultFiles>
 }
 
@@ -113,7 +111,7 @@ async function withDefault<Request extends AnyRequest>(request: Request): Promis
   if (fallback === undefined || selectsServer) return request
 
   const paths = [directory, location, ...logPaths, config, logDir, repository?.repo]
-  requireLocalPaths(fallback, paths)
+  requireOnlyPaths(fallback, paths)
   if (paths.some((path) => path !== undefined)) return request
   return { ...request, ...(await fallback.files()) }
 }

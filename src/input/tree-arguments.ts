@@ -17,7 +17,9 @@ export async function treeArguments(
 
 /** A single argument is the znode path if a flag names the input, or if it cannot be a file and there is a default. */
 async function isZnodePath(argument: string, { config, member, fallback }: DataRequest): Promise<boolean> {
-  const namesInput = [config, member, fallback?.connect].some((flag) => flag !== undefined)
+  const namesInput = [config, member, fallback?.connect, fallback?.ensemble, fallback?.inventory].some(
+    (flag) => flag !== undefined,
+  )
   if (namesInput || fallback?.sudo) return true
   if (!argument.startsWith('/') || (await mayBeFile(argument))) return false
 

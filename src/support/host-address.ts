@@ -169,3 +169,16 @@ export function requireLocalPaths(
     hint: "A path is read on this machine, as this user. Without it, zkops finds the server's files.",
   })
 }
+
+/** Like `requireLocalPaths`, for a command in which --ensemble and --inventory only select the files to read. */
+export function requireOnlyPaths(
+  flags: Parameters<typeof requireLocalPaths>[0] &
+    Readonly<Partial<Record<'ensemble' | 'inventory', string | undefined>>>,
+  paths: readonly (string | undefined)[],
+): void {
+  requireLocalPaths(flags, paths)
+  const path = paths.find((candidate) => candidate !== undefined)
+  const flag = (['ensemble', 'inventory'] as const).find((name) => flags[name] !== undefined)
+  if (path === undefined || flag === undefined) return
+  throw new ZkopsError('usage', `cannot use both --${flag} and "${path}": pass one of them`)
+}

@@ -57,7 +57,8 @@ async function addressedInput(
   targets: Resolver,
 ): Promise<DefaultInput> {
   if (address.scheme === 'local') {
-    const { config } = await localFiles(address, selector, need)
+    const { config, hasAllMembers } = await localFiles(address, selector, need)
+    if (hasAllMembers) return { connect: THIS_HOST }
     // The explicit undefined clears --connect when the result is merged into the command's flags.
     if (config !== undefined) return { config, connect: undefined }
   }
@@ -72,21 +73,30 @@ async function inputOfThisHost(
   need: InputNeed,
   targets: Resolver,
 ): Promise<DefaultInput | undefined> {
-  const { hasServer, config } = await localFiles({ scheme: 'local' }, selector, need)
+  const { hasServer, config, hasAllMembers } = await localFiles({ scheme: 'local' }, selector, need)
   if (!hasServer) return undefined
+  if (hasAllMembers) return { connect: THIS_HOST }
   if (config !== undefined) return { config }
   const { localMember } = await import('./own-member.ts')
   return localMember({ ...selector, connect: THIS_HOST }, targets)
 }
 
-/** `config` is the zoo.cfg of this host's server, if its files are to be read in place. */
+interface LocalFiles {
+  readonly hasServer: boolean
+  /** The zoo.cfg of this host's server, if its files are to be read in place. */
+  readonly config?: string
+  /** The host has several members of one ensemble, and the command reads them all. */
+  readonly hasAllMembers?: boolean
+}
+
 async function localFiles(
   address: HostAddress,
   selector: Selector,
-  { inPlace }: InputNeed,
-): Promise<{ readonly hasServer: boolean; readonly config?: string }> {
+  { inPlace, members }: InputNeed,
+): Promise<LocalFiles> {
   const { selectThisHost } = await import('../ensemble/discovery/discover.ts')
   const { server, ambiguity } = await selectThisHost(selector, address)
+  if (ambiguity !== undefined && members === 'all') return { hasServer: true, hasAllMembers: true }
   if (ambiguity !== undefined) throw ambiguity
   if (server?.settings === undefined) return { hasServer: server !== undefined }
 

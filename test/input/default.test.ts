@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { swallowedPath } from '../../src/cli/flags/doctor.ts'
 import { nearestNames } from '../../src/input/missing-file.ts'
 import { undoScope } from '../../src/operations/data/repair/undo-scope.ts'
+import { requireOnlyPaths } from '../../src/support/host-address.ts'
 
 test.each([
   ['log.100', ['log.f0', 'log.200']],
@@ -14,6 +15,7 @@ test.each([
 
 test('a path on the command line is never replaced by the default', () => {
   expect(() => undoScope(['copy'], { sudo: true })).toThrow('both --sudo and "copy"')
+  expect(() => requireOnlyPaths({ ensemble: 'prod' }, ['copy'])).toThrow('both --ensemble and "copy"')
   expect(swallowedPath({ peer: ['peer', 'copy'] })).toBe('copy')
   expect(swallowedPath({ peer: ['peer'], 'jvm-flag': ['-Da=1'] })).toBeUndefined()
 })

@@ -54,7 +54,7 @@ export const ADDRESS = {
 }
 
 const MEMBER_ID = {
-  summary: 'Member whose files are read, in place of a path (default: the one in --connect).',
+  summary: 'Member whose files are read, in place of a path (default: the one in --connect, or the first).',
   helpValue: '<id>',
   helpGroup: 'MEMBER',
   min: 0,
@@ -78,10 +78,8 @@ export const MEMBERS = {
 
 /** The same for one member. */
 export const MEMBER = {
+  ...MEMBERS,
   member: Flags.integer(MEMBER_ID),
-  ...ADDRESS,
-  ensemble: { ...MEMBERS.ensemble, dependsOn: ['member'] },
-  inventory: { ...MEMBERS.inventory, dependsOn: ['member'] },
 }
 
 export interface MemberFlags extends TargetFlags {

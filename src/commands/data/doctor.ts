@@ -6,7 +6,7 @@ import { MEMBER } from '../../cli/flags/input.ts'
 import { type DoctorResult, diagnose, isHealthyResult } from '../../operations/data/doctor/doctor.ts'
 import { memberToExamine } from '../../operations/data/doctor/member.ts'
 import { doctorText } from '../../render/data/doctor.ts'
-import { requireLocalPaths } from '../../support/host-address.ts'
+import { requireOnlyPaths } from '../../support/host-address.ts'
 
 export default class DataDoctor extends ZkopsCommand {
   static override summary = 'Diagnose why a server does not start, or what it would lose.'
@@ -41,7 +41,7 @@ export default class DataDoctor extends ZkopsCommand {
       inPlace: true,
       members: 'first',
     })
-    if (flags.member === undefined) requireLocalPaths(flags, [args.directory, flags.config])
+    if (flags.member === undefined) requireOnlyPaths(flags, [args.directory, flags.config])
     const member = await memberToExamine(this.input(flags), args.directory)
     const result = await diagnose({
       ...doctorOptions(member?.dir ?? args.directory, flags),

@@ -62,7 +62,7 @@ export default class ConfigInventoryInit extends ChangeCommand {
     }),
     'member-config': Flags.string({ summary: 'Path of zoo.cfg on the members.', helpValue: '<path>' }),
     ensemble: Flags.string({
-      summary: 'Name of the ensemble entry (default: main in a new file).',
+      summary: 'Name of the ensemble entry (default in a new file: main, or at a prompt a name from ADDRESS).',
       helpValue: '<name>',
     }),
     inventory: Flags.string({
@@ -86,8 +86,9 @@ export default class ConfigInventoryInit extends ChangeCommand {
     const source = { live: () => this.targets.live(options), discovery: () => this.targets.discovery(options) }
     const live = connect === undefined ? undefined : { connect, timeoutMs: timeout, ...source }
     const executor = { exec, via, restart: flags.restart, config: flags['member-config'] }
+    const proposesName = process.stderr.isTTY && !flags.execute && !flags['dry-run'] && !this.jsonEnabled()
     const { change, diffs, jobs } = await planInit(
-      { config, live, ensemble, inventory, executor, credentials },
+      { config, live, ensemble, inventory, executor, credentials, proposesName },
       this.signal,
     )
 

@@ -9,6 +9,7 @@
  */
 
 import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { dirname } from 'node:path'
 import { createWriteChange, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import { baseOfEnsemble } from '../../../config/inventory/build-target.ts'
@@ -36,6 +37,7 @@ import { executorFields, withCredentials, withExecutor } from './entry-fields.ts
 import { ensembleFromConfig, withoutRelativePaths } from './init-files.ts'
 import type { LiveInventory } from './init-live.ts'
 import type { JobReadiness } from './job-needs.ts'
+import { proposedName } from './proposed-name.ts'
 
 /** The running ensemble at the address that `init` was given. */
 export interface InitSource {
@@ -54,6 +56,8 @@ export interface InitOptions {
   readonly live?: InitSource | undefined
   /** The name of the entry (default: `main` in a new file). */
   readonly ensemble?: string | undefined
+  /** The user confirms the plan at a terminal, so a new file may get a name from the address in place of `main`. */
+  readonly proposesName?: boolean
   /** The file to write (default: the inventory that is found, or else ./zkops.yaml). */
   readonly inventory?: string | undefined
   /** The inventory fields with which zkops controls the members. */
@@ -77,7 +81,7 @@ export async function planInit(
   search: SearchContext = searchContext(),
 ): Promise<PlannedInit> {
   const file = options.inventory ?? findInventory(search) ?? INVENTORY_NAME
-  const name = nameOf(options.ensemble, file)
+  const name = nameOf(options, file)
   const listedServers = serversListedIn(file, name)
   const fields = executorFields(options.executor)
 
@@ -174,13 +178,14 @@ async function tryEntry(
   return tryJobs(target, live!.timeoutMs, remedies, signal)
 }
 
-function nameOf(name: string | undefined, file: string): string {
+function nameOf({ ensemble: name, live, proposesName }: InitOptions, file: string): string {
   if (name === undefined && existsSync(file)) {
     throw new ZkopsError('usage', `${file} already exists: the ensemble to update must be specified`, {
       hint: `Pass --ensemble with the name of a new or existing entry: ${readInventory(file).names.join(', ')}.`,
     })
   }
-  const entryName = name ?? NEW_NAME
+  const address = proposesName && isHostAddress(live?.connect) ? parseHostAddress(live!.connect) : undefined
+  const entryName = name ?? (address && proposedName(address, hostname())) ?? NEW_NAME
   if (ENSEMBLE_NAME.test(entryName)) return entryName
   throw new ZkopsError('usage', `invalid ensemble name "${entryName}": expected letters, digits and . _ -`)
 }
