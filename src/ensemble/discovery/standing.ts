@@ -24,7 +24,7 @@ export interface Listing {
   readonly isShared: boolean
 }
 
-/** Who has the id at the host of a listing: the named server itself, another server, or nobody who answers. */
+/** Who has the id at the host of a listing: the named server itself, another server, or unknown if no server answers. */
 export type Holder = 'self' | 'other' | 'unknown'
 
 export type Standing = Outsider | { readonly kind: 'member' } | { readonly kind: 'unconfirmed'; readonly why: string }
