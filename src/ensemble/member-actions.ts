@@ -58,8 +58,6 @@ interface Executor {
 export interface MemberActions {
   /** The sandbox that the members belong to. Null if there is none, or if commands are configured. */
   readonly sandbox: SandboxSpec | null
-  /** Why a change may not act on these members: the target was found through another server, which is not a member. */
-  outsiderRefusal(ids: readonly number[]): Refusal | null
   /** Asks the hosts of these members, unless they have been asked. Throws `usage` if a command contains a secret. */
   observe(members: readonly ActionMember[], signal: AbortSignal): Promise<void>
   /** Until its host has been asked, it has only the written commands. */
@@ -94,7 +92,9 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
 
   function supervisor(member: ActionMember): Supervisor {
     if (sandbox === null) {
-      return supervisorsById.get(member.id) ?? { ...UNOBSERVED, ...writtenActions(subjectOf(member)) }
+      const found = supervisorsById.get(member.id) ?? { ...UNOBSERVED, ...writtenActions(subjectOf(member)) }
+      const obstacle = outsiderRefusal(target.source, member.id)
+      return obstacle === null ? found : { ...found, obstacle }
     }
     const { stop, disable } = writtenActions(subjectOf(member))
     return { ...sandboxSupervisor(sandbox, member.id), finalStop: stop, disable }
@@ -118,7 +118,6 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
   return {
     sandbox,
     supervisor,
-    outsiderRefusal: (ids) => outsiderRefusal(target.source, ids),
     async observe(selected, signal) {
       const unaskedMembers = selected.filter((member) => canAskHost(member) && !supervisorsById.has(member.id))
       await Promise.all(

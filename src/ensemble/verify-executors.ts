@@ -17,8 +17,7 @@ export async function verifyExecutors(options: ExecutorOptions): Promise<Judgeme
     Promise.all(routes.map((route) => judgeRoute(route, options))),
     options.actions.observe(selectedMembers, options.signal),
   ])
-  const outsiderRefusal = options.actions.outsiderRefusal(options.ids)
-  const refusals = [outsiderRefusal, ...judgements.map(({ refused }) => refused)].filter((refused) => refused !== null)
+  const refusals = judgements.flatMap(({ refused }) => refused ?? [])
   return {
     refused: refusals.find(({ code }) => code === 'refused.wrong-member') ?? refusals[0] ?? null,
     findings: [

@@ -31,8 +31,8 @@ export function outsiderError({ kind, why, memberHost }: Outsider): ZkopsError {
 }
 
 /** Through a server that is not a member, a change may stop and start only that server. */
-export function outsiderRefusal(source: Target['source'] | undefined, ids: readonly number[]): Refusal | null {
+export function outsiderRefusal(source: Target['source'] | undefined, id: number): Refusal | null {
   if (source?.kind !== 'host' || source.notMember === undefined) return null
   const { notMember, ownId } = source
-  return ids.every((id) => id === ownId) ? null : refusal('wrong-member', `${notMember.message}. ${notMember.hint}`)
+  return id === ownId ? null : refusal('wrong-member', `${notMember.message}. ${notMember.hint}`)
 }

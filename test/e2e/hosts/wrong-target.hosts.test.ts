@@ -133,7 +133,7 @@ describeInFull('the wrong target', () => {
     const operator = operatorShell(ensemble.operator)
     await operator.type('zkops znode create /app --execute && rm zkops.yaml')
     const login = '--auth-user super --password-file super.password'
-    await operator.type(`zkops reconfig remove 4 -c ssh://zk4 --sudo ${login} --execute`)
+    const removal = await operator.type(`zkops reconfig remove 4 -c ssh://zk4 --sudo ${login} --execute`)
 
     for (const [{ type }, target] of [
       [operatorShell(ensemble.host(4)), ''],
@@ -143,8 +143,18 @@ describeInFull('the wrong target', () => {
       expect(await type(`zkops znode rm /app --execute ${target}`, 5)).toContain('--connect ssh://zk1')
       expect(await type(`zkops log dump ${target}`)).toMatch(/create +\/app/)
     }
-    expect(await operator.type('zkops restart 3 -c ssh://zk4 --sudo --execute', 5)).toContain('--connect ssh://zk1')
-    expect(await ensemble.starts(3)).toBe(1)
+    const target = '-c ssh://zk4 --sudo'
+    await operator.type(`zkops backup create --repo backups ${target}`)
+    for (const line of [
+      'restart 3',
+      'roll config --set maxClientCnxns=7',
+      'data repair --member 3 --remedy data.resync --accept-loss',
+      'backup restore --repo backups --install --confirm zk4',
+    ]) {
+      expect(await operator.type(`zkops ${line} --dry-run ${target}`, 5)).toContain('--connect ssh://zk1')
+    }
+    await operator.undo(removal, '--execute')
+    expect(await operator.type(`zkops znode ls / ${target}`)).not.toContain('not a member')
   })
 
   test('peers whose names only the members resolve', async () => {
