@@ -2,6 +2,7 @@
  * A STAND-IN for the scheduler and the kubelet behind a real API server. It runs the pods with an image of pods.ts, reports
  * their state, and serves kubectl exec and kubectl logs. It runs no liveness probe. A container that exits is restarted once,
  * and then stays in CrashLoopBackOff for `backOffMs` after each exit. A pod with a node selector is unschedulable.
+ * A container named SIDECAR runs nothing: it shares the pod's network, and sees neither its processes nor its files.
  */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -10,6 +11,7 @@ import type { AddressInfo } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type WebSocket, WebSocketServer } from 'ws'
+import { call } from '../../../src/support/shell-words.ts'
 import { createCertificates } from '../certificates/client-tls.ts'
 import type { ApiServer } from '../programs/kube-apiserver.ts'
 import type { Host, Running } from './host.ts'
@@ -34,8 +36,9 @@ interface RunningPod {
   reported?: string
 }
 
-const NODE = 'stand-in'
-const PODS = 'namespaces/default/pods'
+export const SIDECAR = 'sidecar'
+const HIDE_SERVER = 'for directory in /opt /bitnami; do mount -t tmpfs image $directory; done; exec "$@"'
+const IN_SIDECAR = ['unshare', '--pid', '--fork', '--mount-proc', 'sh', '-c', HIDE_SERVER, '-']
 /** The first byte of each message of the protocol v5.channel.k8s.io. */
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const
 const UNSCHEDULABLE = {
@@ -51,7 +54,10 @@ export async function startKubelet(
   directory: string,
   image: Image = GENERATED_IMAGE,
   backOffMs: number = Number.POSITIVE_INFINITY,
+  namespace = 'default',
 ) {
+  const node = namespace === 'default' ? 'stand-in' : `stand-in-${namespace}`
+  const podsPath = `namespaces/${namespace}/pods`
   const hosts = new Map<number, Host>()
   const pods = new Map<string, RunningPod>()
   const pem = readFileSync((await createCertificates(directory)).server)
@@ -62,14 +68,14 @@ export async function startKubelet(
   })
   const verifyClient = ({ req }: { req: { url?: string } }): boolean => podIn(req.url!)?.hasExited === false
   new WebSocketServer({ server, verifyClient }).on('connection', (socket, { url }) =>
-    exec(socket, podIn(url!)!, new URL(url!, 'https://kubelet').searchParams),
+    exec(socket, podIn(url!)!, new URL(url!, 'https://kubelet')),
   )
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const status = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
     daemonEndpoints: { kubeletEndpoint: { Port: (server.address() as AddressInfo).port } },
   }
-  await api.call('POST', 'nodes', { metadata: { name: NODE }, status })
+  await api.call('POST', 'nodes', { metadata: { name: node }, status })
 
   const list = async <T>(path: string): Promise<readonly T[]> => ((await api.call('GET', path)) as { items: T[] }).items
   const start = async (name: string, spec: PodSpec, before?: RunningPod): Promise<RunningPod> => {
@@ -77,7 +83,7 @@ export async function startKubelet(
     const host = hosts.get(ordinal) ?? (await image.boot(network, ordinal, spec.containers[0]))
     hosts.set(ordinal, host)
     const maps = await list<{ metadata: { name: string }; data: Record<string, string> }>(
-      'namespaces/default/configmaps',
+      `namespaces/${namespace}/configmaps`,
     )
     const container = await image.start(host, ordinal, spec, new Map(maps.map((one) => [one.metadata.name, one.data])))
     const restartCount = before === undefined ? 0 : before.restartCount + 1
@@ -105,16 +111,20 @@ export async function startKubelet(
     clearTimeout(kill)
     pods.delete(name)
   }
-  const sync = async ({ metadata: { name, uid, deletionGracePeriodSeconds }, spec }: PodObject): Promise<unknown> => {
+  const sync = async ({
+    metadata: { name, uid, deletionGracePeriodSeconds },
+    spec: whole,
+  }: PodObject): Promise<unknown> => {
+    const spec: PodObject['spec'] = { ...whole, containers: [whole.containers.find((one) => one.name !== SIDECAR)!] }
     const report = (podStatus: object) =>
-      api.call('PATCH', `${PODS}/${name}/status`, { metadata: { uid }, status: podStatus })
+      api.call('PATCH', `${podsPath}/${name}/status`, { metadata: { uid }, status: podStatus })
     if (deletionGracePeriodSeconds !== undefined) {
       await stop(name, deletionGracePeriodSeconds)
-      return api.call('DELETE', `${PODS}/${name}?gracePeriodSeconds=0`, undefined)
+      return api.call('DELETE', `${podsPath}/${name}?gracePeriodSeconds=0`, undefined)
     }
     if (spec.nodeSelector !== undefined) return report({ conditions: [UNSCHEDULABLE] })
     if (spec.nodeName === undefined)
-      return api.call('POST', `${PODS}/${name}/binding`, { metadata: { name }, target: { name: NODE } })
+      return api.call('POST', `${podsPath}/${name}/binding`, { metadata: { name }, target: { name: node } })
     const known = pods.get(name)
     const isDue = known?.hasExited && (known.restartCount === 0 || Date.now() - known.last!.atMs > backOffMs)
     const pod = known === undefined || isDue ? await start(name, spec, known) : known
@@ -128,7 +138,7 @@ export async function startKubelet(
   }
   let isRunning = true
   const loop = (async () => {
-    for (; isRunning; await sleep(1000)) await Promise.all((await list<PodObject>(PODS)).map(sync))
+    for (; isRunning; await sleep(1000)) await Promise.all((await list<PodObject>(podsPath)).map(sync))
   })()
   return {
     /** The host whose directories are the volumes of a pod. */
@@ -155,9 +165,12 @@ function containerStatus(
 }
 
 /** As in a container runtime, a client that disconnects closes the command's input but does not kill it. */
-function exec(socket: WebSocket, { host, container: { env }, sessions }: RunningPod, query: URLSearchParams): void {
+function exec(socket: WebSocket, { host, container: { env }, sessions }: RunningPod, url: URL): void {
+  const query = url.searchParams
+  const words = query.getAll('command')
+  const line = url.pathname.endsWith(`/${SIDECAR}`) ? `exec ${call(...IN_SIDECAR, ...words)}` : inContainer(words)
   const input = new PassThrough()
-  const command = host.spawn(inContainer(query.getAll('command')), { env, input, binary: true })
+  const command = host.spawn(line, { env, input, binary: true })
   const send = (channel: number, bytes: Buffer | string): void =>
     socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(bytes)]))
   sessions.add(command)

@@ -1,7 +1,9 @@
 /* Containers that do not run. The docker client and Compose are real, and the engine is a stand-in. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { serverOf } from '../../../src/config/inventory/inventory.ts'
+import { pinServers } from '../../../src/ensemble/inventory/pin-servers.ts'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import type { HealthResult } from '../../../src/operations/health/check.ts'
 import { zkopsProcess } from '../../helpers/cli/run.ts'
@@ -34,7 +36,7 @@ async function stoppedContainers() {
   }
   const check = async (fields: object, ...flags: string[]): Promise<HealthResult> =>
     JSON.parse((await zkops(fields, 'health', 'check', '--json', ...flags)).stdout)
-  return { cwd, engine, shell, ports, zkops, check }
+  return { cwd, env, engine, shell, ports, zkops, check }
 }
 
 describe.runIf(HAS_COMPOSE)('with the real clients', () => {
@@ -81,6 +83,39 @@ describe.runIf(HAS_COMPOSE)('with the real clients', () => {
       'unknown',
       { state: 'unknown', reason: expect.stringContaining(reason) },
     ])
+  })
+
+  test('a pinned exec keeps its engine after a switch, and the recorded command switches back', async () => {
+    const { cwd, env, shell } = await stoppedContainers()
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const server = serverOf(
+      { id: 1, host: 'zk1', exec: 'docker exec zk sh -c', restart: { here: 'docker start prod-zk1-1' } },
+      {},
+    )
+    const pin = (variables: Readonly<Record<string, string | undefined>>) => {
+      for (const [name, value] of Object.entries({ ...env, ...variables })) vi.stubEnv(name, value)
+      return pinServers([server], 60_000)
+    }
+    await shell(`docker context create prod --docker host=${env.DOCKER_HOST}
+      docker context create other --docker host=unix://${cwd}/absent.sock
+      unset DOCKER_HOST; docker context use prod`)
+    const pins = [await pin({ DOCKER_HOST: undefined }), await pin({})]
+    expect(pins.map(({ scope }) => scope)).toEqual(['Docker context prod', `Docker host ${env.DOCKER_HOST}`])
+
+    const switchAway = 'unset DOCKER_HOST; docker context use other >/dev/null'
+    expect(await shell(`${switchAway}; ${pins[0]!.servers[0]!.restart!.command}`)).toBe('prod-zk1-1\n')
+    for (const { scopes } of pins) {
+      expect(await shell(`${switchAway}; ${scopes![0]!.switchCommand}; docker stop prod-zk1-1`)).toContain('prod-zk1-1')
+    }
+  })
+
+  test('a service of two projects lists its containers', async () => {
+    const { shell, zkops } = await stoppedContainers()
+    await shell('docker compose -f stack.yaml -p test create')
+    expect(await zkops({}, 'ensemble', 'status', '--connect', 'docker://zk1')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringMatching(/matches 2 containers.*docker:\/\/prod-zk1-1.*docker:\/\/test-zk1-1/s),
+    })
   })
 
   test('members that respond cost no query of the engine', async () => {

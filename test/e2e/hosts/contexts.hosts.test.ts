@@ -1,0 +1,186 @@
+/*
+ * One chart under two contexts, and a chart whose first container is a sidecar. kubectl, the API server, the StatefulSet
+ * controller and the servers are real. The kubelet, the container runtime and the image are stand-ins.
+ */
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
+import { SIDECAR, startKubelet } from '../../helpers/hosts/kubelet.ts'
+import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
+import { serving } from '../../helpers/hosts/server.ts'
+import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { until } from '../../helpers/hosts/until.ts'
+import { cachedProgram } from '../../helpers/programs/conda.ts'
+import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
+
+const OPTIONS = { timeout: 1_800_000 }
+const DATA = '/bitnami/zookeeper/data'
+/** The changes of a hold and a release, in their order. */
+const STEPS = [
+  ...['annotate', 'OnDelete', '"sleep"', 'delete pod', 'original-containers":null'],
+  ...['delete pod .*--now', 'patch .*"RollingUpdate"'],
+]
+
+/**
+ * Makes b the current context as soon as zkops contacts a cluster, so that each later step follows a switch. Kills the
+ * process in VICTIM after a change whose arguments match KILL_AFTER.
+ */
+const SWITCHING_KUBECTL = `#!/bin/sh
+real=${cachedProgram('kubectl')}
+case " $* " in *" config "*) exec "$real" "$@" ;; esac
+if mkdir "switched.$VICTIM" 2>/dev/null; then "$real" config use-context b >/dev/null; fi
+case " $* " in *" exec -i "* | *" --dry-run=server "*) exec "$real" "$@" ;; esac
+"$real" "$@" || exit
+if printf %s "$*" | grep -Eq -- "$KILL_AFTER"; then kill -9 "$VICTIM"; fi
+`
+
+/** Installs the chart once for each name, in a namespace and under a context of that name. The first one is current. */
+async function installCharts(names: readonly string[], chart: object = BITNAMI_STATEFULSET) {
+  const cwd = scratchDirectory()
+  const api = await startApiServer(cwd)
+  await api.startControllers()
+  for (const directory of ['bin', 'switching', ...names]) mkdirSync(join(cwd, directory))
+  symlinkSync(join(PACKAGE, 'bin/run.js'), join(cwd, 'bin/zkops'))
+  writeFileSync(join(cwd, 'switching/kubectl'), SWITCHING_KUBECTL, { mode: 0o755 })
+  writeFileSync(join(cwd, 'chart.json'), JSON.stringify(chart))
+  const PATH = `${cwd}/bin:${api.env.PATH}`
+  const env = { ...api.env, PATH, XDG_CONFIG_HOME: cwd, XDG_STATE_HOME: cwd, OCLIF_COLUMNS: '400' }
+  async function type(script: string, expected = 0, more: object = {}): Promise<string> {
+    const { exitCode, stdout, stderr } = await run('sh', ['-c', script], { cwd, env: { ...env, ...more } })
+    expect(exitCode, `${script}\n${stdout}${stderr}`).toBe(expected)
+    return stdout + stderr
+  }
+
+  for (const name of names)
+    await type(`kubectl config set-context ${name} --cluster=test --user=test --namespace=${name}`)
+  await type(`kubectl config use-context ${names[0]}`)
+  async function install(name: string) {
+    await type(`kubectl create namespace ${name} && kubectl -n ${name} create -f chart.json`)
+    const network = await startNetwork()
+    const kubelet = await startKubelet(api, network, join(cwd, name), BITNAMI_IMAGE, undefined, name)
+    await type(`kubectl -n ${name} wait --for=jsonpath={.status.readyReplicas}=3 --timeout=8m sts/zk`)
+    await serving([0, 1, 2].map(kubelet.hostOf))
+    return { network, kubelet }
+  }
+  const charts = await Promise.all(names.map(install))
+  const hostsOf = (name: string) => [0, 1, 2].map(charts[names.indexOf(name)]!.kubelet.hostOf)
+  return {
+    type,
+    hostsOf,
+    /** Runs zkops while the context is switched to b, and kills it after `step`. */
+    killAfter: (step: string, command: string): Promise<string> =>
+      type(`sh -c 'export VICTIM=$$; exec ${command}'; exit $?`, 137, {
+        KILL_AFTER: step,
+        PATH: `${cwd}/switching:${PATH}`,
+      }),
+    /** The StatefulSet, the identities of its pods, and the names of their files. */
+    async stateOf(name: string): Promise<readonly string[]> {
+      const fields = '{.items[*].metadata.uid} {.items[0].metadata.annotations} {.items[0].spec}'
+      const files = hostsOf(name).map((host) => host.must(`find ${DATA} ! -name 'log.*' | sort`))
+      return Promise.all([type(`kubectl -n ${name} get sts,pods -o 'jsonpath=${fields}'`), ...files])
+    },
+    async crash(name: string, ordinal: number): Promise<void> {
+      await hostsOf(name)[ordinal]!.must(`: >${DATA}/version-2/currentEpoch; kill -9 $(cat /run/container/pid)`)
+      await until('it crashes', async () =>
+        (await type(`kubectl -n ${name} get pod zk-${ordinal} -o json`)).includes('CrashLoopBackOff'),
+      )
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      for (const { kubelet, network } of charts) {
+        await kubelet[Symbol.asyncDispose]()
+        await network[Symbol.asyncDispose]()
+      }
+    },
+  }
+}
+
+const IN_B = '--connect kubectl://b/zk-0'
+
+describeOnHosts('two contexts', () => {
+  test('a held restore stays with its ensemble, whenever the context is switched', OPTIONS, async () => {
+    await using site = await installCharts(['a', 'b'])
+    const { type } = site
+    const restore = 'zkops backup restore --repo backups --install --hold --confirm zk --execute'
+    await type(
+      'zkops znode create /app a --execute -c kubectl://zk-0 && zkops backup create --repo backups -c kubectl://zk-0',
+    )
+    const untouched = await site.stateOf('b')
+
+    let refusal = ''
+    for (const step of sampled(STEPS, 1)) {
+      await type('kubectl config use-context a')
+      await site.killAfter(step, `${restore} -c kubectl://zk-0`)
+      refusal = await type(`${restore} -c kubectl://zk-0`, 5)
+      expect(refusal).toContain('unfinished in context a, namespace a, but this command selects context b, namespace b')
+      expect(await site.stateOf('b'), step).toEqual(untouched)
+    }
+    await type(`${restore} ${/--connect .*/.exec(refusal)![0]}`)
+    expect(await type("kubectl -n a get sts/zk -o 'jsonpath={.metadata.annotations}'")).not.toContain('zkops')
+    expect(await site.stateOf('b')).toEqual(untouched)
+    expect(await type(`zkops znode ls / ${IN_B}`)).not.toContain('app')
+    // The change is finished, so the same words now plan one for b.
+    if (FULL) await type('zkops backup restore --repo backups --install --hold --dry-run -c kubectl://zk-0')
+  })
+})
+
+describeInFull('two contexts and an inventory', () => {
+  test('a saved address keeps its context, and a handwritten exec keeps it for a change', OPTIONS, async () => {
+    await using site = await installCharts(['a', 'b'])
+    const { type } = site
+    await type('zkops init kubectl://zk --execute && kubectl config use-context b')
+    const created = await type('zkops znode create /app a --execute --json')
+    expect(await type(`zkops znode ls / ${IN_B}`)).not.toContain('app')
+    const [id] = /\w+-znode-\w+/.exec(created)!
+    expect(await type(`zkops znode undo ${id} ${IN_B} --execute`, 5)).toContain('in context a, namespace a')
+    await type(`zkops znode undo ${id} -c 'kubectl://zk-2?context=a' --execute`)
+
+    await type("sed -i 's/ --context a -n a//' zkops.yaml && kubectl config use-context a")
+    const untouched = await site.stateOf('b')
+    await site.killAfter('delete pod', 'zkops roll restart --member 1 --execute')
+    await type('zkops roll abort', 5)
+    await type(`${/(?<=To switch, run: ).*/.exec(await type('zkops roll resume --execute', 5))![0]}`)
+    await type('zkops roll resume --execute')
+
+    // This hold comes before the journal of the repair, and here only the namespace is switched.
+    await site.crash('a', 1)
+    const repair = 'zkops data repair --member 2 --hold --execute'
+    await site.killAfter('original-containers":null', repair)
+    await type('kubectl config use-context a && kubectl config set-context a --namespace=b')
+    await type(`${/(?<=To switch, run: ).*/.exec(await type(repair, 5))![0]} && ${repair}`)
+    await serving(site.hostsOf('a'))
+    expect(await type(`kubectl config use-context b && ${repair}`)).toContain('Nothing to do')
+    expect(await site.stateOf('b')).toEqual(untouched)
+  })
+})
+
+describeInFull('a sidecar as the first container', () => {
+  test("the jobs and the hold use the server's container", OPTIONS, async () => {
+    const chart = structuredClone(BITNAMI_STATEFULSET)
+    const { containers } = chart.spec.template.spec
+    const server = { ...containers[0]!, ports: [{ containerPort: 2888 }] }
+    const sidecar = { name: SIDECAR, image: 'exporter', volumeMounts: server.volumeMounts }
+    Object.assign(containers, [sidecar, server])
+    await using site = await installCharts(['a'], chart)
+    const { type } = site
+    const target = '-c kubectl://zk-1'
+    await type(`zkops backup create --repo backups ${target} && zkops data purge --execute ${target}`)
+    expect(await type('zkops roll restart --dry-run -c kubectl://a/zk')).toContain('delete pod zk-0')
+    expect(await type('zkops init kubectl://zk --inventory saved.yaml --execute && cat saved.yaml')).toContain(
+      'kubectl --context a -n a exec -i {pod} -c zookeeper -- sh -c',
+    )
+    await type(`zkops data purge -c 'kubectl://zk-1?container=${SIDECAR}'`, 2)
+    expect(await type('zkops ensemble status -c kubectl://kafka', 4)).toContain('kubectl --context a -n a get pods')
+
+    await site.crash('a', 1)
+    const template = "kubectl get sts/zk -o 'jsonpath={.spec}'"
+    const before = await type(template)
+    await type(`zkops data repair --hold --execute ${target}`)
+    await serving(site.hostsOf('a'))
+    expect(await type(template)).toBe(before)
+  })
+})
