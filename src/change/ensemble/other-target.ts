@@ -1,6 +1,6 @@
 /*
  * A command is continued by typing it again, but the same words select another ensemble after a switch of the context.
- * This refuses such a command while the change that it began is unfinished. Pure.
+ * This refuses such a command while the change that it began is unfinished, and also its undo. Pure.
  */
 
 import { isOtherScope, type Scope, scopeText } from '../../config/inventory/scope.ts'
@@ -40,8 +40,8 @@ function continuation({ kind, plan }: Journal): string {
   return kind === 'hold' ? 'repeat the command that began it' : `repeat "zkops ${plan.kind}"`
 }
 
-function wayBack(journal: Journal, from: Scope, to: Scope): string {
-  const next = continuation(journal)
+/** `next` is what to do in the scope where the change began. */
+function wayBack(journal: Journal, next: string, from: Scope, to: Scope): string {
   const hasOtherName = from.context !== to.context || from.namespace !== to.namespace
   // Docker's default context is whatever DOCKER_HOST says.
   const isFoundByName = hasOtherName && (from.tool === 'kubectl' || from.context !== 'default')
@@ -51,20 +51,38 @@ function wayBack(journal: Journal, from: Scope, to: Scope): string {
   return `restore the exec, ${from.tool === 'docker' ? 'DOCKER_HOST' : 'KUBECONFIG'} and context with which it began, and ${next}.`
 }
 
+/** The end of a message: where a change began, and where the command would act. */
+function switchText(from: Scope, to: Scope): string {
+  const place = (scope: Scope): string => {
+    const showsServer = scope.tool === 'kubectl' && scope.endpoint && from.endpoint !== to.endpoint
+    return `${scopeText(scope) || 'an unknown context'}${showsServer ? ` at ${scope.endpoint}` : ''}`
+  }
+  return `in ${place(from)}, but this command selects ${place(to)}`
+}
+
 /** Throws `refused.other-target` if one of `journals` is unfinished, and `selected` would continue it elsewhere. */
 export function refuseOtherTarget(journals: readonly Journal[], selected: EnsembleName): void {
   for (const journal of journals) {
     const scopes = switchOf(journal, selected)
     if (scopes === undefined || progressOf(journal).outcome !== null || !isSelectedAlike(journal, selected)) continue
-    const [from, to] = scopes
-    const place = (scope: Scope): string => {
-      const server = scope.tool === 'kubectl' && scope.endpoint && from.endpoint !== to.endpoint
-      return `${scopeText(scope) || 'an unknown context'}${server ? ` at ${scope.endpoint}` : ''}`
-    }
-    const why = `the ${journal.plan.kind} of ${journal.ensemble} is unfinished in ${place(from)}, but this command selects ${place(to)}`
+    const why = `the ${journal.plan.kind} of ${journal.ensemble} is unfinished ${switchText(...scopes)}`
     throw new ZkopsError('refused.other-target', why, {
       file: journal.file,
-      hint: `No changes were made. To continue it, ${wayBack(journal, from, to)}`,
+      hint: `No changes were made. To continue it, ${wayBack(journal, continuation(journal), ...scopes)}`,
     })
   }
+}
+
+/**
+ * An undo without an id means the latest change that the same selection has made. Throws `refused.other-target` if that
+ * one was made elsewhere, because an older change to another ensemble would be undone in its place.
+ */
+export function refuseOtherUndo(newestFirst: readonly Journal[], selected: EnsembleName): void {
+  const latest = newestFirst.find((journal) => isSelectedAlike(journal, selected))
+  const scopes = latest && switchOf(latest, selected)
+  if (latest === undefined || scopes === undefined) return
+  const why = `the latest change to ${latest.ensemble} was made ${switchText(...scopes)}`
+  throw new ZkopsError('refused.other-target', why, {
+    hint: `To undo another change, pass its id. To undo the latest, ${wayBack(latest, 'repeat this command', ...scopes)}`,
+  })
 }

@@ -204,7 +204,7 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
     remedy: 'Add a voter first, or pass --accept two-voters.',
   },
   'refused.other-target': {
-    summary: 'The same selection has left a change unfinished under another context.',
+    summary: 'The change to continue or undo was made under another context.',
     cause:
       'The context, namespace, KUBECONFIG or DOCKER_HOST has changed, so the command would change another ensemble.',
     remedy:

@@ -1,7 +1,7 @@
 /* Which records belong to which scope. test/e2e/hosts/contexts.hosts.test.ts runs the printed remedies. */
 import { describe, expect, test } from 'vitest'
 import type { Journal } from '../../../src/change/ensemble/journal.ts'
-import { refuseOtherTarget } from '../../../src/change/ensemble/other-target.ts'
+import { refuseOtherTarget, refuseOtherUndo } from '../../../src/change/ensemble/other-target.ts'
 import { baseOfEnsemble } from '../../../src/config/inventory/build-target.ts'
 import { inventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import type { Scope } from '../../../src/config/inventory/scope.ts'
@@ -81,6 +81,16 @@ describe('an unfinished change', () => {
       'the backup restore of main is unfinished in context a, namespace zk at https://a, but this command selects context b, namespace zk at https://b',
     )
   })
+})
+
+test('an undo without an id is refused only if the latest change of the selection was made elsewhere', () => {
+  const undoInB =
+    (...newestFirst: EnsembleName[]) =>
+    () =>
+      refuseOtherUndo(newestFirst as Journal[], entry(B))
+  expect(undoInB(entry(A), entry(B))).toThrow(/^the latest change to main was made in context a/)
+  expect(undoInB(entry(B), entry(A))).not.toThrow()
+  expect(undoInB({ ...entry(A), inventory: '/b' }, entry(B))).not.toThrow()
 })
 
 describe('the identity of an ensemble', () => {

@@ -1,7 +1,7 @@
 /* The recorded changes that "znode undo" lists and chooses from. */
 import { basename } from 'node:path'
 import { progressOf } from '../../../change/ensemble/journal.ts'
-import { refuseOtherTarget } from '../../../change/ensemble/other-target.ts'
+import { refuseOtherUndo } from '../../../change/ensemble/other-target.ts'
 import type { Connection } from '../../../change/znodes/connection.ts'
 import { compareEnsemble, identityOf } from '../../../change/znodes/identity.ts'
 import {
@@ -41,6 +41,8 @@ async function isOnThisEnsemble({ connection, match }: RecordedChanges, journal:
   return isWithin(realPathOf(journal), connection.chroot ?? '/') && (await match(journal)) !== 'other'
 }
 
+const isFinishedUndo = (journal: ZnodeJournal): boolean => journal.data.undoes !== null && !isUnfinished(journal)
+
 /** An id starts with the date and the time, to the second. */
 const TIMESTAMP_LENGTH = 15
 const timestampOf = (id: string): string => id.slice(0, TIMESTAMP_LENGTH)
@@ -52,7 +54,11 @@ const timestampOf = (id: string): string => id.slice(0, TIMESTAMP_LENGTH)
 export async function selectChange(recorded: RecordedChanges, requestedId: string | undefined): Promise<ZnodeJournal> {
   if (requestedId !== undefined) return requestedChange(recorded, requestedId)
 
-  refuseOtherTarget(recorded.journals, ensembleName(recorded.connection.target))
+  const { journals } = recorded
+  const undoable = journals.filter(
+    (journal) => journal.scopes && !isFinishedUndo(journal) && undoneBy(journal, journals) === undefined,
+  )
+  refuseOtherUndo(undoable, ensembleName(recorded.connection.target))
   const latest = await latestChange(recorded)
   checkNoNewerUnreadable(recorded, latest)
   if (latest !== undefined) return latest
@@ -74,11 +80,9 @@ function requestedChange({ journals, unreadable, connection }: RecordedChanges, 
 async function latestChange(recorded: RecordedChanges): Promise<ZnodeJournal | undefined> {
   const { journals: newestFirst } = recorded
   for (const journal of newestFirst) {
-    const { undoes } = journal.data
-    const isFinishedUndo = undoes !== null && !isUnfinished(journal)
-    if (isFinishedUndo || !(await isOnThisEnsemble(recorded, journal))) continue
+    if (isFinishedUndo(journal) || !(await isOnThisEnsemble(recorded, journal))) continue
 
-    const partlyUndoneChange = newestFirst.find(({ id }) => id === undoes)
+    const partlyUndoneChange = newestFirst.find(({ id }) => id === journal.data.undoes)
     return partlyUndoneChange ?? journal
   }
   return undefined
