@@ -119,7 +119,7 @@ describeOnHosts('two contexts', () => {
       expect(refusal).toContain('unfinished in context a, namespace a, but this command selects context b, namespace b')
       expect(await site.stateOf('b'), step).toEqual(untouched)
     }
-    await type(`${restore} ${/--connect .*/.exec(refusal)![0]}`)
+    await type(`${restore} ${/(?<=with: )--connect .*/.exec(refusal)![0]}`)
     expect(await type("kubectl -n a get sts/zk -o 'jsonpath={.metadata.annotations}'")).not.toContain('zkops')
     expect(await site.stateOf('b')).toEqual(untouched)
     expect(await type(`zkops znode ls / ${IN_B}`)).not.toContain('app')

@@ -37,6 +37,7 @@ interface Container {
 type Reply = readonly [status: number, body?: unknown]
 
 const API_VERSION = '1.47'
+const SHORT_ID = 12
 const NOT_FOUND: Reply = [404, { message: 'no such object' }]
 const isOneOff = ({ config }: Container): boolean => config.Labels['com.docker.compose.oneoff'] === 'True'
 
@@ -84,7 +85,7 @@ class Engine {
       this.containers.add(created)
       return [201, { Id: id }]
     }
-    const container = all.find((one) => one.id === name || one.name === name)
+    const container = all.find((one) => one.name === name || (name.length >= SHORT_ID && one.id.startsWith(name)))
     if (verb === 'wait') return [200, { StatusCode: 0 }]
     if (container === undefined) return NOT_FOUND
     if (verb === 'json') return [200, details(container)]
