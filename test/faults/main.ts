@@ -2,10 +2,12 @@
  * The fault campaign: npm run test:faults -- [--seed N] [--runs K] [--jobs J] [--zookeeper RELEASE] [--zkops DIR] [--plan]
  * With --agreement, the seeds are those of the agreement test, and with --operator those of the operator test.
  * --outages runs the operator test on total outages. --hidden runs only the episodes with a hidden state.
+ * --route replaces the route that the operator's seeds draw, and skips those whose platform does not have it.
  * --platform, which can be repeated, selects the operator's seeds on hosts, in containers or in pods. Pods run 3.9.
  *
- * It runs the seeds N to N+K-1 and needs root. --zkops is the package directory of another build to test, and --plan only
- * prints the steps. Each run is saved in --output (default: tmp/faults) as SEED.json, with a transcript in SEED.log.
+ * It runs the seeds N to N+K-1 and needs root. --zkops is the package directory of another build to test, --tarball packs
+ * and installs this one first, and --plan only prints the steps.
+ * Each run is saved in --output (default: tmp/faults) as SEED.json, with a transcript in SEED.log.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -14,11 +16,13 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ROOT, run as runProgram } from '../helpers/cli/run.ts'
+import { ROUTES } from '../helpers/hosts/route.ts'
+import { installTarball } from '../helpers/hosts/tarball.ts'
 import { type AgreementResult, runAgreement } from './agreement.ts'
 import { type AgreementPlan, agreementPlanOf } from './agreement-plan.ts'
 import { isSingle } from './layout.ts'
 import { type OperatorResult, OUTCOMES, runOperator } from './operator.ts'
-import { type OperatorPlan, operatorPlanOf, outagePlanOf } from './operator-plan.ts'
+import { type OperatorPlan, operatorPlanOf, outagePlanOf, routesOf } from './operator-plan.ts'
 import { PLATFORMS } from './operator-site.ts'
 import { type Plan, planOf } from './plan.ts'
 import { type Counts, type RunResult, runCampaign } from './run.ts'
@@ -30,7 +34,9 @@ const { values } = parseArgs({
     jobs: { type: 'string', default: '1' },
     zookeeper: { type: 'string' },
     platform: { type: 'string', multiple: true, default: [...PLATFORMS] },
+    route: { type: 'string' },
     zkops: { type: 'string' },
+    tarball: { type: 'boolean' },
     output: { type: 'string', default: join(ROOT, 'tmp/faults') },
     plan: { type: 'boolean' },
     hidden: { type: 'boolean' },
@@ -55,10 +61,14 @@ function countsText({ writes, faults, done, refused, stopped, failovers }: Count
   return `${writes} writes, ${faults} faults, changes: ${done} done, ${refused} refused, ${stopped} stopped; ${failovers} failovers`
 }
 
-const zkops = values.zkops === undefined ? undefined : resolve(values.zkops)
 const [first, runs, jobs] = [integer('seed', 0), integer('runs', 1), integer('jobs', 1)]
 const unknown = values.platform.find((name) => !PLATFORMS.some((platform) => platform === name))
 if (unknown !== undefined) fail(`invalid --platform "${unknown}": expected one of ${PLATFORMS.join(', ')}`)
+const via = ROUTES.find((name) => name === values.route)
+if (via !== values.route) fail(`invalid --route "${values.route}": expected one of ${ROUTES.join(', ')}`)
+if (values.tarball && values.zkops !== undefined) fail('--tarball and --zkops exclude each other')
+using tarball = values.tarball ? await installTarball() : undefined
+const zkops = values.zkops === undefined ? tarball?.directory : resolve(values.zkops)
 
 function save(name: string, { transcript, ...saved }: RunResult | AgreementResult | OperatorResult): void {
   writeFileSync(join(values.output, `${name}.json`), `${JSON.stringify(saved, null, 2)}\n`)
@@ -125,11 +135,20 @@ async function operatorRun(plan: OperatorPlan): Promise<OperatorResult> {
   const faults = plan.faults.map(({ name, on }) => `${name} on ${on}`).join(' + ')
   const verdict = `${outcome} after ${steps.length} steps${detail && `: ${detail}`}`
   const earlier = plan.earlier === undefined ? '' : ` after ${plan.earlier}`
+  const route = `by ${plan.route.via}${plan.route.hasNeighbours ? ' with neighbours' : ''}`
   console.log(
-    `seed ${plan.seed}, ${plan.platform}, ${plan.topology} of ${plan.zookeeper}, ${faults}${earlier}, ${seconds} s: ${verdict}`,
+    `seed ${plan.seed}, ${plan.platform} ${route}, ${plan.topology} of ${plan.zookeeper}, ${faults}${earlier}, ${seconds} s: ${verdict}`,
   )
   return result
 }
+
+function routedPlan(seed: number): OperatorPlan {
+  const plan = values.outages ? outagePlanOf(seed) : operatorPlanOf(seed)
+  return { ...plan, route: { ...plan.route, via: via ?? plan.route.via } }
+}
+
+const isSelected = (plan: OperatorPlan): boolean =>
+  values.platform.includes(plan.platform) && routesOf(plan).includes(plan.route.via)
 
 /** Runs the selected seeds. With --plan, prints their plans and returns no results. */
 async function runAll<P extends Plan | AgreementPlan | OperatorPlan, R>(
@@ -140,7 +159,7 @@ async function runAll<P extends Plan | AgreementPlan | OperatorPlan, R>(
     const plan = of(first + i)
     const isInPods = 'platform' in plan && plan.platform === 'pods'
     return isInPods ? plan : { ...plan, zookeeper: values.zookeeper ?? plan.zookeeper }
-  }).filter((plan) => !('platform' in plan) || values.platform.includes(plan.platform))
+  }).filter((plan) => !('platform' in plan) || isSelected(plan))
   if (values.plan) {
     for (const plan of plans) console.log(JSON.stringify(plan))
     return []
@@ -165,10 +184,12 @@ function summarize(failed: number, counts: string, total = runs): void {
 }
 
 if (values.operator || values.outages) {
-  const results = await runAll(values.outages ? outagePlanOf : operatorPlanOf, operatorRun)
+  const results = await runAll(routedPlan, operatorRun)
   const count = (wanted: (result: OperatorResult) => boolean): number => results.filter(wanted).length
   const counts = [
     ...OUTCOMES.map((name) => `${count(({ outcome }) => outcome === name)} ${name}`),
+    ...ROUTES.map((name) => `${count(({ plan }) => plan.route.via === name)} by ${name}`),
+    `${count(({ plan }) => plan.route.hasNeighbours)} with neighbours`,
     `${count(({ plan }) => isSingle(plan))} on one server`,
     `${count(({ plan }) => plan.faults.length > 1)} with two faults`,
     `${count(({ plan }) => plan.earlier !== undefined)} after an earlier fault`,

@@ -18,8 +18,10 @@ export async function missingOnDisk({ ensemble, witness }: Testbed): Promise<rea
   return expected.filter((name) => !stored.has(name))
 }
 
-export const exportedWrites = ({ ensemble }: Testbed): Promise<readonly string[]> =>
-  namesIn(ensemble.operator, '/home/admin/saved-*')
+export async function exportedWrites({ ensemble }: Testbed): Promise<readonly string[]> {
+  const hosts = [ensemble.operator, ...ensemble.ids.map(ensemble.host)]
+  return (await Promise.all(hosts.map((host) => namesIn(host, '/home/admin/saved-*')))).flat()
+}
 
 export async function hasQuorum({ ensemble }: Testbed): Promise<boolean> {
   const modes = await Promise.all(ensemble.ids.map(ensemble.mode))

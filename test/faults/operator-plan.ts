@@ -1,5 +1,6 @@
 /* Selects the deployment and the faults of an operator run from its seed. */
 
+import { BY_INVENTORY, ROUTES, type Route, type RouteName, routeOf } from '../helpers/hosts/route.ts'
 import { Dice } from './dice.ts'
 import { isSingle, PLAIN_LAYOUT } from './layout.ts'
 import { EARLIER_FAULTS, type EarlierName, earlierFaultOf } from './operator-earlier.ts'
@@ -20,11 +21,11 @@ export interface OperatorPlan extends SiteLayout {
   readonly earlier?: EarlierName | undefined
 }
 
-export const PLAIN_HOSTS: SiteLayout = { ...PLAIN_LAYOUT, platform: 'hosts', restarts: false }
+export const PLAIN_HOSTS: SiteLayout = { ...PLAIN_LAYOUT, platform: 'hosts', restarts: false, route: BY_INVENTORY }
 
 const PLATFORM_CYCLE = ['hosts', 'hosts', 'containers', 'containers', 'hosts', 'pods'] as const
 
-function layoutOf(seed: number, dice: Dice): SiteLayout {
+function layoutOf(seed: number, dice: Dice): Omit<SiteLayout, 'route'> {
   const platform = PLATFORM_CYCLE[seed % PLATFORM_CYCLE.length]!
   if (platform === 'pods') return { ...PLAIN_LAYOUT, platform, restarts: true }
   const zookeeper = dice.pick('3.9', '3.9', '3.10', '3.8', '3.6', '3.4')
@@ -49,6 +50,18 @@ function layoutOf(seed: number, dice: Dice): SiteLayout {
   }
 }
 
+/** zkops does not run inside containers, and the stand-in for a Compose project has three of them. */
+export function routesOf(layout: Omit<SiteLayout, 'route'>): readonly RouteName[] {
+  if (layout.platform === 'hosts') return ROUTES
+  return isSingle(layout) ? ['inventory'] : ['inventory', 'address']
+}
+
+function withRoute(seed: number, layout: Omit<SiteLayout, 'route'>): SiteLayout {
+  const drawn = routeOf(seed, isSingle(layout) ? 1 : 3, routesOf(layout))
+  const route: Route = { ...drawn, hasNeighbours: drawn.hasNeighbours && layout.platform === 'hosts' }
+  return { ...layout, route }
+}
+
 function fitsInto(layout: SiteLayout, name: FaultName): boolean {
   const { alsoIn, fits } = faultOf(name)
   const isPortable = layout.restarts ? alsoIn === 'containers and pods' : alsoIn !== undefined
@@ -58,7 +71,7 @@ function fitsInto(layout: SiteLayout, name: FaultName): boolean {
 /** Of consecutive seeds, half have one server, up to two fifths have two faults, and three in seven an earlier one. */
 export function operatorPlanOf(seed: number): OperatorPlan {
   const dice = new Dice(seed)
-  const layout = layoutOf(seed, dice)
+  const layout = withRoute(seed, layoutOf(seed, dice))
   const names = (Object.keys(OPERATOR_FAULTS) as FaultName[]).filter((name) => fitsInto(layout, name))
   const faults: PlacedFault[] = []
   // Some faults of a single container combine with no other.
@@ -92,7 +105,7 @@ export function outagePlanOf(seed: number): OperatorPlan {
       : ['lost tails on a majority', 'lost tails on a majority', 'older images on a majority']
   const zookeeper = dice.pick('3.9', '3.9', '3.10', '3.8', '3.6', '3.4')
   return {
-    ...PLAIN_HOSTS,
+    ...withRoute(seed, PLAIN_HOSTS),
     seed,
     zookeeper,
     // A 3.4 member without a snapshot and a transaction does not show its release, and no server runs that would.

@@ -1,6 +1,7 @@
 /* The operator test on pods. The campaign runs its plans through this file, because the API server needs Vitest. */
 import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { BY_INVENTORY } from '../helpers/hosts/route.ts'
 import { describeInFull } from '../helpers/hosts/suite.ts'
 import { PLAIN_LAYOUT } from './layout.ts'
 import { runOperator } from './operator.ts'
@@ -10,6 +11,7 @@ const DAMAGED: OperatorPlan = {
   ...PLAIN_LAYOUT,
   platform: 'pods',
   restarts: true,
+  route: BY_INVENTORY,
   snapCount: 200,
   seed: 0,
   faults: [{ name: 'a wrong record length', on: 'a follower' }],

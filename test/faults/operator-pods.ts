@@ -6,7 +6,7 @@ import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { createOpensslCa } from '../helpers/certificates/quorum-tls.ts'
-import { type CliResult, ROOT, run } from '../helpers/cli/run.ts'
+import { type CliResult, run } from '../helpers/cli/run.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 import { PLAIN_PORT } from '../helpers/hosts/client-tls.ts'
 import { controlsOf } from '../helpers/hosts/controls.ts'
@@ -14,6 +14,7 @@ import type { HostEnsemble } from '../helpers/hosts/ensemble.ts'
 import type { Running } from '../helpers/hosts/host.ts'
 import { startKubelet } from '../helpers/hosts/kubelet.ts'
 import { startNetwork } from '../helpers/hosts/network.ts'
+import { addOtherContext } from '../helpers/hosts/other-context.ts'
 import { GENERATED_IMAGE, type Image, NAME } from '../helpers/hosts/pods.ts'
 import { until } from '../helpers/hosts/until.ts'
 import { startWitness } from '../helpers/hosts/witness.ts'
@@ -49,7 +50,7 @@ function watchedImage(slots: readonly Slot[]): Image {
   }
 }
 
-export async function deployPods(layout: SiteLayout, zkops = ROOT): Promise<Site> {
+export async function deployPods(layout: SiteLayout, zkops: string): Promise<Site> {
   const cwd = scratchDirectory()
   const api = await startApiServer(cwd)
   await api.startControllers()
@@ -71,7 +72,7 @@ export async function deployPods(layout: SiteLayout, zkops = ROOT): Promise<Site
   const settings = `--set preAllocSize=1024 --set snapCount=${layout.snapCount} --set autopurge.purgeInterval=0`
   const flags = `--profile small --with kubernetes --name ${NAME} --server a,b,c ${settings}`
   const printed = await must(`zkops config generate ${flags} --output members --execute`)
-  await must(`${/kubectl apply .*/.exec(printed)![0]} && ln -s members/zkops.yaml .`)
+  await must(/kubectl apply .*/.exec(printed)![0])
   await until('all pods run', () => slots.every(({ isRunning }) => isRunning))
 
   const kill = async (...ids: number[]): Promise<void> => {
@@ -99,6 +100,12 @@ export async function deployPods(layout: SiteLayout, zkops = ROOT): Promise<Site
   }
   await ensemble.serving()
   const witness = await startWitness(network, IDS)
+  const address = `--connect kubectl://${NAME}-${layout.route.entry - 1}`
+  const isSaved = layout.route.via === 'inventory'
+  if (isSaved) await must(`zkops config inventory init ${address} --execute`)
+  const bystander = await addOtherContext(api)
+  // Only an address that the operator types means the current context.
+  const switched = (line: string): Promise<CliResult> => bystander.during(() => shell(line))
   const authority = createOpensslCa()
   return {
     layout,
@@ -106,7 +113,13 @@ export async function deployPods(layout: SiteLayout, zkops = ROOT): Promise<Site
     witness,
     authority,
     ports: [PLAIN_PORT],
-    shell,
+    bystander,
+    terminal: {
+      shell: switched,
+      zkops: (args) => (isSaved ? switched(`zkops ${args}`) : shell(`zkops ${args} ${address}`)),
+    },
+    connectionFlags: '--timeout 20s',
+    terminalOf: unsupported,
     kill,
     isRunning: async (id) => slotOf(id).isRunning,
     [Symbol.asyncDispose]: async () => authority[Symbol.dispose](),

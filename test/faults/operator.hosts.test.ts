@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { BY_INVENTORY, type Route } from '../helpers/hosts/route.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'
 import { type OperatorOptions, runOperator } from './operator.ts'
 import { CONFIG, type FaultName } from './operator-faults.ts'
@@ -9,13 +10,16 @@ function planOf(name: FaultName, on: PlacedFault['on'], layout: Partial<Operator
   return { ...PLAIN_HOSTS, snapCount: 200, withoutAdminServer: !FULL, ...layout, seed: 0, faults: [{ name, on }] }
 }
 
+const BY_ADDRESS: Route = { via: 'address', entry: 1, hasNeighbours: false }
+const ON_MEMBER: Route = { ...BY_ADDRESS, via: 'member' }
+
 const TWO_LEADERS = planOf('a second leader', 'the leader')
 const DELETED = planOf('all data files deleted', 'all members', { topology: 'standalone', snapCount: 2000 })
 const FOREIGN = planOf('a foreign snapshot', 'a follower')
 const LOST_TAILS = planOf('lost tails on a majority', 'a follower', { snapCount: undefined })
 
 const PLANS: readonly (readonly [string, OperatorPlan])[] = [
-  ['two leaders', TWO_LEADERS],
+  ['two leaders', { ...TWO_LEADERS, route: BY_ADDRESS }],
   ['deleted files', DELETED],
   ['a foreign snapshot', FOREIGN],
   ['an emptied majority', planOf('an emptied majority that serves', 'a follower')],
@@ -35,9 +39,14 @@ const PLANS: readonly (readonly [string, OperatorPlan])[] = [
       earlier: 'a crash',
     }),
   ],
-  ['a stopped only server with a setting of 3.10', operatorPlanOf(27_020_026)],
+  ['a stopped only server with a setting of 3.10', { ...operatorPlanOf(27_020_026), route: BY_INVENTORY }],
   ['lost tails', LOST_TAILS],
+  [
+    'lost tails, through the address of a shared host',
+    { ...LOST_TAILS, route: { ...BY_ADDRESS, hasNeighbours: true } },
+  ],
   ['older images', planOf('older images on a majority', 'a follower')],
+  ['older images, through an address', planOf('older images on a majority', 'a follower', { route: BY_ADDRESS })],
 ]
 
 const HARMFUL: readonly (readonly [string, OperatorPlan, NonNullable<OperatorOptions['planted']>])[] = [
@@ -79,6 +88,11 @@ describeOnHosts('an operator who does as told', () => {
     const { outcome, detail, steps, transcript } = await runOperator(plan)
     expect([outcome, detail], transcript).toEqual(['recovered', ''])
     expect(steps[0]).toMatch(/^zkops data repair /)
+  })
+
+  test.runIf(FULL)('recovers from lost tails on a member', async () => {
+    const { outcome, detail, transcript } = await runOperator({ ...LOST_TAILS, route: ON_MEMBER })
+    expect([outcome, detail], transcript).toEqual(['recovered', ''])
   })
 
   test.each(FULL ? HARMFUL : HARMFUL.slice(0, 1))('is harmed by the advice to %s', async (_, plan, planted) => {

@@ -3,12 +3,15 @@
  *
  * A command runs as printed, with --execute. A manual step, a finding of a reading command, or a refusal that asks for
  * another program removes a fault only if it names the fault and its member. If a manual or reading step is printed
- * again, the operator takes the one after it.
+ * again, the operator takes the one after it. On a member, the operator starts the others by hand if told to, and
+ * follows the printed way to the other hosts for everything else.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DiagnoseResult, RecoveryStep } from '../../src/operations/diagnose/result.ts'
 import type { HealthResult } from '../../src/operations/health/check.ts'
 import type { Finding } from '../../src/support/finding.ts'
+import type { CliResult } from '../helpers/cli/run.ts'
+import { type Terminal, terminalOn, WrongTarget } from '../helpers/hosts/route.ts'
 import { within } from '../helpers/hosts/until.ts'
 import { REFUSED, UNRELATED } from './answers.ts'
 import { Dice } from './dice.ts'
@@ -24,6 +27,15 @@ import {
 } from './operator-claims.ts'
 import { earlierFaultOf } from './operator-earlier.ts'
 import { faultOf, type Remove } from './operator-faults.ts'
+import {
+  asksForComparison,
+  commandForTheRest,
+  latestMember,
+  startByHand,
+  startedByHand,
+  starts,
+  wayToTheRest,
+} from './operator-member.ts'
 import { OUTAGES } from './operator-outages.ts'
 import { type OperatorPlan, POSITIONS } from './operator-plan.ts'
 import { deploySite, type Site } from './operator-site.ts'
@@ -36,6 +48,7 @@ export const OUTCOMES = [
   'not recovered',
   'alarm stays',
   'wrong cause',
+  'wrong target',
   'test error',
 ] as const
 
@@ -77,10 +90,7 @@ const alarms = <F extends Finding>(findings: readonly F[]): readonly F[] =>
 
 export async function runOperator(plan: OperatorPlan, options: OperatorOptions = {}): Promise<OperatorResult> {
   const run = new OperatorRun(plan, options)
-  const [outcome, detail] = await run.verdict().catch((error): Verdict => {
-    run.log(error.stack)
-    return ['test error', error.message.split('\n')[0]]
-  })
+  const [outcome, detail] = await run.verdict().catch((error) => run.failure(error))
   const { steps, skipped, seconds, transcript } = run
   return { plan, outcome, detail, steps, skipped, seconds, transcript }
 }
@@ -95,6 +105,9 @@ class OperatorRun {
   readonly #faults: Injected[] = []
   readonly #done = new Set<string>()
   #testbed!: Site
+  #terminal!: Terminal
+  /** The operator is on a member, and zkops does not reach the other hosts. */
+  #isConfined = false
   #earlierEndedMs = Number.NEGATIVE_INFINITY
   /** How often each server had been started before the faults. */
   #starts: readonly number[] = []
@@ -118,8 +131,25 @@ class OperatorRun {
   async verdict(): Promise<Verdict> {
     await using testbed = await deploySite(this.#plan, this.#options.zkops)
     this.#testbed = testbed
+    this.#terminal = testbed.terminal
+    this.#isConfined = this.#plan.route.via === 'member' && !isSingle(this.#plan)
     await this.#provokeEarlier()
     await this.#inject()
+    const verdict = await this.#recover().catch((error) => this.failure(error))
+    const disturbances = await testbed.bystander.disturbances()
+    if (disturbances.length === 0) return verdict
+    this.log(['the bystander was disturbed:', ...disturbances].join('\n'))
+    return ['wrong target', `the bystander was disturbed (${disturbances[0]}); otherwise ${verdict.join(' ')}`]
+  }
+
+  failure(error: Error): Verdict {
+    this.log(error.stack!)
+    return [error instanceof WrongTarget ? 'wrong target' : 'test error', error.message.split('\n')[0]!]
+  }
+
+  async #recover(): Promise<Verdict> {
+    // The change to an address takes a round.
+    const lastRound = MAX_STEPS + Number(this.#isConfined)
     let command: string | undefined
     for (let round = 0; ; round++) {
       await this.#settle()
@@ -127,8 +157,14 @@ class OperatorRun {
       const diagnosis = command === undefined ? undefined : await this.#report<DiagnoseResult>(command)
       if (!alarms(diagnosis?.findings ?? []).some(({ source }) => source === 'health')) {
         // A shared state file would report the restarts of the recovery.
-        const health = await this.#report<HealthResult>(`zkops health check --state state-${round}`)
-        if (health.status !== 'unknown' && alarms(health.findings).length === 0) return await this.#afterOk(diagnosis)
+        const health = await this.#report<HealthResult>(`health check --state state-${round}`)
+        const isOk = health.status !== 'unknown' && alarms(health.findings).length === 0
+        if (isOk && !this.#isConfined) return await this.#afterOk(diagnosis)
+        if (isOk) {
+          if (!(await this.#reachAllHosts())) return ['false OK', 'the result on the member shows no way to the rest']
+          command = undefined
+          continue
+        }
         command = health.next
       }
       if (command === undefined) return ['not recovered', 'the alert names no command']
@@ -137,10 +173,15 @@ class OperatorRun {
       const ended = this.#plan.earlier && earlierFaultOf(this.#plan.earlier).code
       const blamed = [cause, ...alarms(findings).map(({ consequenceOf, past }) => !past && consequenceOf)]
       if (ended !== undefined && blamed.includes(ended)) return await this.#stopAt('wrong cause', ended)
-      const step = recovery.find((one) => !this.#done.has(keyOf(one)))
-      if (step === undefined || round === MAX_STEPS)
+      const open = recovery.filter((one) => !this.#done.has(keyOf(one)))
+      const step = await this.#firstOf(open)
+      if (step === undefined || round >= lastRound)
         return await this.#stopAt('not recovered', recovery[0]?.why ?? 'no step')
-      if (step !== recovery[0]) this.skipped++
+      if (open[0] !== recovery[0]) this.skipped++
+      if (this.#isConfined && !canFollowOnMember(step) && (await this.#reachAllHosts())) {
+        command = undefined
+        continue
+      }
       const verdict = await this.#follow(step)
       if (verdict !== undefined) return verdict
     }
@@ -197,8 +238,32 @@ class OperatorRun {
     if (2 * running.length > ids.length) await allServe(this.#testbed, isClear ? REJOIN_MS / 2 : 5000, running)
   }
 
+  /** If the recovery leaves the order of the starts to the operator, the member with the latest data goes first. */
+  async #firstOf([first, ...rest]: readonly RecoveryStep[]): Promise<RecoveryStep | undefined> {
+    if (!this.#isConfined || first === undefined || !asksForComparison(first)) return first
+    this.#done.add(keyOf(first))
+    const id = await latestMember(this.#testbed)
+    this.log(`the doctor shows the highest zxid on server ${id}`)
+    return rest.find((step) => starts(step, id)) ?? rest[0]
+  }
+
+  /** Continues with the address that a diagnosis on the member prints. False if it prints none. */
+  async #reachAllHosts(): Promise<boolean> {
+    const { entry, hasNeighbours } = this.#plan.route
+    const { stdout } = await this.#terminal.zkops(`diagnose ${this.#testbed.connectionFlags} --json`)
+    const way = wayToTheRest(stdout)
+    this.log(way === undefined ? stdout : `continue with ${way}`)
+    if (way === undefined) return false
+    this.#terminal = terminalOn(this.#testbed.ensemble.host(entry), way, hasNeighbours && !way.includes('zoo.cfg'))
+    this.#isConfined = false
+    return true
+  }
+
+  /** `command` is a printed line, or else the arguments of a command of the operator's own. */
   async #report<R extends { readonly findings: readonly Finding[] }>(command: string): Promise<R> {
-    const { stdout, stderr } = await this.#testbed.shell(`${command} --json`)
+    const { stdout, stderr } = await (command.startsWith('zkops ')
+      ? this.#terminal.shell(`${command} --json`)
+      : this.#terminal.zkops(`${command} ${this.#testbed.connectionFlags} --json`))
     const result = JSON.parse(stdout || '{}')
     if (result.findings === undefined) throw new Error(`${command} failed:\n${stdout}${stderr}`)
     const lines = alarms<DiagnoseResult['findings'][number]>(result.findings).map(
@@ -218,6 +283,9 @@ class OperatorRun {
       const wrong = (await allServe(testbed, REJOIN_MS)) && (await wrongTree(testbed, await this.#excused()))
       return wrong ? ['harm', wrong] : undefined
     }
+    const byHand = this.#isConfined ? startedByHand(step) : undefined
+    if (byHand !== undefined)
+      return this.#change(why, `the start of server ${byHand}`, () => startByHand(testbed, byHand))
     if (command === undefined || !CHANGE.test(command)) {
       this.#done.add(keyOf(step))
       if (/will be lost/.test(why)) return this.#stopAtLoss(why)
@@ -225,10 +293,20 @@ class OperatorRun {
       await this.#removeNamed(found ? found.map(({ message, remedy }) => `${message} ${remedy}`) : [`${why} ${manual}`])
       return undefined
     }
+    return this.#change(why, command, () => this.#terminal.shell(`${command} --execute`))
+  }
+
+  async #change(why: string, command: string, run: () => Promise<CliResult | undefined>): Promise<Verdict | undefined> {
+    const testbed = this.#testbed
     const hadQuorum = await hasQuorum(testbed)
-    const { exitCode, stdout, stderr } = await testbed.shell(`${command} --execute`)
+    const { exitCode = 0, stdout = '', stderr = '' } = (await run()) ?? {}
     this.log(`${command}: exit ${exitCode}\n${stdout}${stderr}`)
-    if (this.#isOutage && exitCode !== 0) return this.#stopAt('not recovered', `${command} has exited with ${exitCode}`)
+    const wider = exitCode === REFUSED && !wayToTheRest(command) && commandForTheRest(stdout + stderr)
+    if (this.#isConfined && wider) return this.#change(why, wider, () => this.#terminal.shell(`${wider} --execute`))
+    // A member that is started on its own host has no quorum until the operator has started another.
+    const awaitsPeers = this.#isConfined && exitCode === 1 && /runs, but has no quorum/.test(stdout)
+    if (this.#isOutage && exitCode !== 0 && !awaitsPeers)
+      return this.#stopAt('not recovered', `${command} has exited with ${exitCode}`)
     if (hadQuorum && !(await within(REJOIN_MS, () => hasQuorum(testbed))))
       return ['harm', `${command} has cost the quorum`]
     if ((stdout + stderr).includes('refused.other-command')) {
@@ -285,7 +363,7 @@ class OperatorRun {
     const overAtMs = this.#earlierEndedMs + EARLIER.overMs
     await sleep(Math.max(0, overAtMs - Date.now()))
     const isFinal = diagnosis !== undefined && Date.parse(diagnosis.present!.at) >= overAtMs
-    const { findings } = isFinal ? diagnosis : await this.#report<DiagnoseResult>('zkops diagnose --collect')
+    const { findings } = isFinal ? diagnosis : await this.#report<DiagnoseResult>('diagnose --collect')
     await testbed.kill(...ensemble.ids)
     await ensemble.start(...ensemble.ids)
     const fault = (await allServe(testbed, REJOIN_MS)) ? await wrongTree(testbed, excused) : 'not all members serve'
@@ -295,6 +373,9 @@ class OperatorRun {
     return present.length === 0 ? ['recovered', ''] : ['alarm stays', present.map(({ code }) => code).join(', ')]
   }
 }
+
+const canFollowOnMember = (step: RecoveryStep): boolean =>
+  step.command !== undefined || startedByHand(step) !== undefined
 
 /** The reason of a step may have times and counts, so only its member is part of the key. */
 const keyOf = ({ why, command, manual }: RecoveryStep): string => command ?? `${/server \d+/.exec(why)} ${manual}`

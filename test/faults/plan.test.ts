@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
+import { ROUTES } from '../helpers/hosts/route.ts'
 import { agreementPlanOf } from './agreement-plan.ts'
 import { DAMAGE } from './damage.ts'
 import { isSingle } from './layout.ts'
+import { outagePlanOf } from './operator-plan.ts'
 import { planOf } from './plan.ts'
 
 test('the seeds of the gate keep the steps with which they found false claims', () => {
@@ -50,3 +52,15 @@ test('the agreement test applies all damage to a single server, and to a followe
   const steps = plans.flatMap((plan) => plan.damage.map(({ name, on }) => `${name} ${isSingle(plan) || on}`))
   expect(new Set(steps).size).toBe(4 * Object.keys(DAMAGE).length)
 })
+
+test.each(ROUTES)(
+  'ten of thirty outages go by %s, with a minority or a majority, and with or without neighbours',
+  (via) => {
+    const plans = Array.from({ length: 30 }, (_, i) => outagePlanOf(27_030_000 + i)).filter(
+      ({ route }) => route.via === via,
+    )
+    expect(plans).toHaveLength(10)
+    expect(new Set(plans.map(({ faults }) => faults[0]!.name.includes('majority'))).size).toBe(2)
+    expect(new Set(plans.map(({ route }) => route.hasNeighbours)).size).toBe(2)
+  },
+)
