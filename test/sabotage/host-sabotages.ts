@@ -20,6 +20,8 @@ export interface Sabotage {
   readonly steps: readonly Step[]
   /** The job is left waiting for something that never happens, so its --wait can be short. */
   readonly stalls?: boolean
+  /** It edits the inventory, so the job has to use one. */
+  readonly needsInventory?: boolean
   /** Additional environment variables of zkops. */
   readonly env?: Readonly<Record<string, string>>
   arrange(world: World, id: number): Promise<unknown>
@@ -60,6 +62,7 @@ function idleService(verb: Step): Sabotage {
 function staleInventory(step: Step, fields: Readonly<Record<string, string>>): Sabotage {
   return {
     steps: [step],
+    needsInventory: true,
     async arrange({ host, operator }, id) {
       await host(id).must(`${COPY_DIRECTORIES}; echo sabotaged >${EFFECTS}/inventory`)
       const inventory = parse(await operator.read('/home/admin/work/zkops.yaml'))

@@ -1,4 +1,4 @@
-/* Four hosts, an operator and ZooKeeper's Java client. Each run gets new servers on the same hosts. */
+/* Four hosts, an operator, a bystander and ZooKeeper's Java client. Each run gets new servers on the same hosts. */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -7,9 +7,11 @@ import { stringify } from 'yaml'
 import { installRelease } from '../../src/sandbox/install.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { type CliResult, ROOT } from '../helpers/cli/run.ts'
+import { startBystander } from '../helpers/hosts/bystander.ts'
 import { shareSshConnections } from '../helpers/hosts/containers.ts'
 import type { Host } from '../helpers/hosts/host.ts'
-import { type Network, RELEASES_DIR, startNetwork } from '../helpers/hosts/network.ts'
+import { type Network, PACKAGE, RELEASES_DIR, startNetwork } from '../helpers/hosts/network.ts'
+import { placeInventory, type RouteName, sshAddress } from '../helpers/hosts/route.ts'
 import { FORGET_LOG, installZooKeeper, KILL_SERVER, serving } from '../helpers/hosts/server.ts'
 import { until } from '../helpers/hosts/until.ts'
 import { compiled } from '../helpers/oracles/zookeeper.ts'
@@ -58,17 +60,24 @@ export async function startWorld() {
   const network = await startNetwork()
   const operator = await network.start('operator', { mounts: { '/opt/sabotage': join(ROOT, 'test/sabotage') } })
   const hosts: Host[] = []
-  for (const id of IDS) hosts.push(await network.start(`zk${id}`, { mounts: { '/opt/logging': LOGGING } }))
+  for (const id of IDS)
+    hosts.push(await network.start(`zk${id}`, { zkops: PACKAGE, mounts: { '/opt/logging': LOGGING } }))
   await shareSshConnections({ operator, ids: IDS })
   const client = await startClient(network)
   const host = (id: number): Host => hosts[id - 1]!
-  const zkops = (args: string, env: Record<string, string> = {}): Promise<CliResult> =>
-    operator.run(`cd work && exec zkops ${args}`, { user: 'admin', env: { XDG_STATE_HOME: STATE, ...env } })
+  const bystander = await startBystander(network, [1, 2, 3])
+  let current: { readonly layout: Layout; readonly route: RouteName }
+  const terminal = (): Host => (current.route === 'member' ? host(1) : operator)
+  const zkops = (args: string, env: Record<string, string> = {}): Promise<CliResult> => {
+    const line = `cd work && exec zkops ${routed(args, current.layout, current.route)}`
+    return terminal().run(line, { user: 'admin', env: { XDG_STATE_HOME: STATE, ...env } })
+  }
 
   return {
     operator,
     host,
     client,
+    bystander,
     zkops,
     /** Runs a zkops command that prepares a job. */
     async prepare(args: string, expected = 0, env: Record<string, string> = {}): Promise<void> {
@@ -76,15 +85,18 @@ export async function startWorld() {
       if (exitCode !== expected) throw new Error(`zkops ${args} exited with ${exitCode}:\n${stdout}${stderr}`)
     },
     /** Empties all hosts, and starts the servers of the layout with the znode /app, whose value is `good`. */
-    async reset(layout: Layout): Promise<void> {
+    async reset(layout: Layout, route: RouteName): Promise<void> {
+      current = { layout, route }
       const ids = IDS.slice(0, layout.servers)
       for (const each of hosts) {
         await each.must(WIPE)
         await installZooKeeper(each, layout.zookeeper ?? '3.9')
       }
-      await operator.must(`rm -rf ${EFFECTS} /home/admin/work; install -d -m 777 ${EFFECTS}`)
-      await operator.write('work/zkops.yaml', inventoryOf(layout), 'admin')
-      await operator.must(`umask 077; echo ${PASSWORD} >work/super.password`, { user: 'admin' })
+      await operator.must(`rm -rf ${EFFECTS}; install -d -m 777 ${EFFECTS}`)
+      const emptyWork = `rm -rf work && mkdir work && umask 077 && echo ${PASSWORD} >work/super.password`
+      await terminal().must(emptyWork, { user: 'admin' })
+      if (route === 'inventory') await operator.write('work/zkops.yaml', inventoryOf(layout), 'admin')
+      await placeInventory(operator, route, bystander, 'work')
       for (const id of ids) await install(host(id), id, zooCfg(ids, layout))
       if (ids.length === 0) return
       await serving(ids.map(host))
@@ -98,6 +110,17 @@ export async function startWorld() {
 
 const LOGGING = join(ROOT, 'templates/config')
 const STATE = '/home/admin/work/state'
+
+/** Rewrites arguments for the inventory `prod`. The other routes begin at zk1, and need flags for its other fields. */
+function routed(args: string, { reconfig }: Layout, route: RouteName): string {
+  if (route === 'inventory') return args
+  return [
+    args.replace(' --ensemble prod', '').replace('--confirm prod', '--confirm zk1'),
+    route === 'address' ? sshAddress(1) : '--sudo',
+    ...(args.startsWith('backup ') ? ['--repo backups'] : []),
+    ...(reconfig ? ['--auth-user super --password-file super.password'] : []),
+  ].join(' ')
+}
 
 function zooCfg(ids: readonly number[], { reconfig, settings = [] }: Layout): string {
   const digest = createHash('sha1').update(`super:${PASSWORD}`).digest('base64')
