@@ -14,6 +14,9 @@ export interface ManifestCommand {
   readonly examples: readonly string[]
   readonly takesJson: boolean
   readonly takesExecute: boolean
+  readonly takesDryRun: boolean
+  readonly takesTarget: boolean
+  readonly takesCredentials: boolean
   /** Whether an argument is a file or directory that the command reads. */
   readonly readsFiles: boolean
   /** The arguments that must precede the file. */
@@ -88,6 +91,9 @@ export function manifestCommands(): readonly ManifestCommand[] {
       ),
     takesJson: raw.enableJsonFlag === true,
     takesExecute: 'execute' in raw.flags,
+    takesDryRun: 'dry-run' in raw.flags,
+    takesTarget: 'connect' in raw.flags,
+    takesCredentials: 'auth-user' in raw.flags,
     ...pathUsage(raw),
     requiredFlags: requiredFlags(raw),
     needsServers: NEEDS_SERVERS.test(id),
