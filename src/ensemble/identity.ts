@@ -96,9 +96,13 @@ export function isSameEnsemble(
   const isSameInventory = stored.inventory === undefined || stored.inventory === selected.inventory
   if (isSameInventory && stored.ensemble === selected.ensemble) return true
 
+  // While all pods are held, their host names are only assumed, so a common pod or container decides by itself.
+  const commonEntries = stored.entered?.filter((name) => selected.entered?.includes(name)) ?? []
+  if (commonEntries.some((name) => !name.startsWith('ssh://'))) return true
+
   // Under another name or inventory, the record must have an address of the ensemble, reached in the same way.
   if (!sharesMember(stored.members, selected)) return false
-  if (stored.entered?.some((name) => selected.entered?.includes(name))) return true
+  if (commonEntries.length > 0) return true
   if (stored.route === undefined || selected.route === undefined) return true
   if (stored.route !== selected.route) return false
 

@@ -115,6 +115,11 @@ describe('the identity of an ensemble', () => {
     expect(isSame(nameOf('/a', POD_EXEC, A), saved)).toBe(true)
   })
 
+  test('does not depend on the host names that are assumed for held pods', () => {
+    const held = { ...nameOf('/b', POD_EXEC, A), members: ['assumed:2181'] }
+    expect(isSame(nameOf('/a', POD_EXEC, A), held)).toBe(true)
+  })
+
   test('depends on the host and port of ssh, but not on its user', () => {
     const execs = ['ssh root@{host} sudo -n sh -c {command}', 'ssh -p 2222 {host}', 'ssh -J other {host}']
     expect(execs.map((exec) => isSame(nameOf('/a', 'ssh ops@{host}'), nameOf('/b', exec)))).toEqual([

@@ -6,7 +6,6 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { run } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
 import { SIDECAR, startKubelet } from '../../helpers/hosts/kubelet.ts'
@@ -124,7 +123,7 @@ describeOnHosts('two contexts', () => {
     expect(await site.stateOf('b')).toEqual(untouched)
     expect(await type(`zkops znode ls / ${IN_B}`)).not.toContain('app')
     // The change is finished, so the same words now plan one for b.
-    if (FULL) await type('zkops backup restore --repo backups --install --hold --dry-run -c kubectl://zk-0')
+    await type('zkops backup restore --repo backups --install --hold --dry-run -c kubectl://zk-0')
   })
 })
 
