@@ -67,7 +67,7 @@ describeInFull('pods that do not run', () => {
     const commands = "--exec 'kubectl exec -i {pod} -- sh -c'"
     await succeed(`zkops config inventory init --connect zk-0.zk-headless:2181 --via exec ${commands} --execute`)
     const witness = await startWitness(network, [1, 2, 3])
-    expect(await succeed('zkops roll restart --member 1 --execute')).toMatch(/kubectl\s+delete\s+pod\s+zk-0/)
+    expect(await succeed('zkops roll restart --member 1 --execute')).toMatch(/kubectl\s[^;]*?delete\s+pod\s+zk-0/)
 
     expect(await status('-n other')).toEqual({
       states: ['unknown', 'unknown', 'unknown'],
@@ -129,6 +129,6 @@ describeInFull('pods that do not run', () => {
       message: expect.stringContaining('Unschedulable'),
     })
     const { exitCode, stdout, stderr } = await shell('zkops roll restart --dry-run')
-    expect([exitCode, stdout + stderr]).toEqual([5, expect.stringMatching(/Unschedulable.*kubectl describe pod zk-1/s)])
+    expect([exitCode, stdout + stderr]).toEqual([5, expect.stringMatching(/Unschedulable.*kubectl .*describe pod zk-1/s)])
   })
 })
