@@ -54,7 +54,8 @@ test('config generate takes the members from the inventory', async () => {
   const args = ['generate', '--profile', 'small', '--inventory', 'zkops.yaml', '--output', 'out', '--execute']
   expect((await json('config-generate', ...args)).exitCode).toBe(0)
   expect(readFileSync(join(stage, 'out/2/zoo.cfg'), 'utf8')).toContain('dataDir=/data\n')
-  expect((await config('generate', '--profile', 'small', '--output', 'out')).exitCode).toBe(2)
+  expect((await config('generate', '--profile', 'small', '--output', 'found', '--execute')).exitCode).toBe(0)
+  expect(readFileSync(join(stage, 'found/2/zoo.cfg'), 'utf8')).toContain('dataDir=/data\n')
   expect((await config(...args, '--server', '1=a')).exitCode).toBe(2)
 })
 

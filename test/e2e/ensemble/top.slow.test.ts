@@ -53,7 +53,7 @@ describe('the terminal is restored after', () => {
     const pty = zkopsInPty(['ensemble', 'top', '--connect', 'a:b'])
     const end = await pty.end
     expect([end.code, end.after]).toEqual([2, end.before])
-    expect(pty.output().split(LEFT)[1]).toContain('invalid address "a:b"')
+    expect(pty.output().split(LEFT).at(-1)).toContain('invalid address "a:b"')
   })
 })
 

@@ -1,4 +1,5 @@
 /* health certs on files that are passed directly, and its agreement with lint and the preflight. */
+
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync } from 'node:fs'
@@ -26,6 +27,7 @@ import {
   ROOT_CA,
 } from '../../helpers/certificates/chains.ts'
 import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
+import { findTarget } from '../../helpers/cli/target.ts'
 import { sampled } from '../../helpers/runner/sample.ts'
 
 const issuer = new Issuer()
@@ -37,7 +39,7 @@ const root = issuer.write('root.crt', issuer.pem(ROOT_CA))
 
 async function check(files: readonly string[], more = {}) {
   const result = await checkCertificates({
-    live: null,
+    live: files.length === 0 ? await findTarget(more) : null,
     credentials: more,
     files,
     quorumTls: false,
