@@ -191,10 +191,11 @@ describe('in a terminal', () => {
     await create({ '/t': null, '/t/with blank': 'old', '/t/other': '' })
     await using proxy = await wireProxy(server.connect)
     using shell = terminal(`exec zkops -server ${proxy.connect}`)
-    await shell.shows('/> ')
-    await shell.press('cd /t\rpwd\r', '/t\n/t> ')
-    await shell.press('set other 1\rcd /\r', '[y/N] ')
-    await shell.press('\x03', /No changes were made.\n\/t> $/)
+    const prompt = `${proxy.connect} /t> `
+    await shell.shows(`${proxy.connect} /> `)
+    await shell.press('cd /t\rpwd\r', `/t\n${prompt}`)
+    await shell.press('set other 1\rcd /\r', `Apply this plan to ${proxy.connect}? [y/N] `)
+    await shell.press('\x03', /No changes were made.\n\S+ \/t> $/)
     await shell.press('set w', 'set w')
     await shell.press('\t', 'ith\\ blank ')
     await shell.press('new\r', '[y/N] ')
@@ -202,7 +203,7 @@ describe('in a terminal', () => {
     expect(await valueAt('/t/with blank')).toBe('new')
     await shell.press('undo\r', '[y/N] ')
     await shell.press('y\r', /done: .*\/t> /s)
-    await shell.press('get "with blank"\r', 'old\n/t> ')
+    await shell.press('get "with blank"\r', `old\n${prompt}`)
     expect(proxy.connections).toBe(1)
 
     await shell.press('watch -R\r', 'exists   /t/with blank')
@@ -214,11 +215,11 @@ describe('in a terminal', () => {
 
     proxy.faults.closed = true
     proxy.cut()
-    await shell.press('ls\r', 'reconnecting')
+    await shell.press('ls\r', /^(?=.*reconnecting)(?=.*ls\n)/s)
     await shell.press('\x03', /Interrupted.*\/t> /s)
     if (FULL) await new Promise((resolve) => setTimeout(resolve, 12_000))
     proxy.faults.closed = false
-    await shell.press('\x1b[A\r', 'other\nwith blank\n/t> ')
+    await shell.press('\x1b[A\r', `other\nwith blank\n${prompt}`)
     shell.send('\x04')
     const { code, before, after } = await shell.end
     expect([code, after]).toEqual([0, before])
