@@ -129,6 +129,9 @@ describeInFull('pods that do not run', () => {
       message: expect.stringContaining('Unschedulable'),
     })
     const { exitCode, stdout, stderr } = await shell('zkops roll restart --dry-run')
-    expect([exitCode, stdout + stderr]).toEqual([5, expect.stringMatching(/Unschedulable.*kubectl .*describe pod zk-1/s)])
+    expect([exitCode, stdout + stderr]).toEqual([
+      5,
+      expect.stringMatching(/Unschedulable.*kubectl .*describe pod zk-1/s),
+    ])
   })
 })
