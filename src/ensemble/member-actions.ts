@@ -12,6 +12,13 @@
 
 import type { ServerCommand } from '../config/inventory/inventory.ts'
 import { podOf } from '../config/inventory/pod.ts'
+import { isLocalHost } from '../hosts/member-host.ts'
+import { containerSupervisor } from '../hosts/supervisor/container.ts'
+import { type MemberAction, type Supervisor, UNOBSERVED } from '../hosts/supervisor/model.ts'
+import { hostSupervisor } from '../hosts/supervisor/on-host.ts'
+import { sandboxSupervisor } from '../hosts/supervisor/sandbox.ts'
+import { type Subject, writtenActions } from '../hosts/supervisor/subject.ts'
+import { type WrittenCommands, withStopAndStart } from '../hosts/supervisor/written.ts'
 import { containerOf } from '../net/platform/container.ts'
 import { pinCommand } from '../net/platform/pin-commands.ts'
 import { type CommandValues, SUDO_EXEC } from '../net/remote/command.ts'
@@ -23,13 +30,6 @@ import { ownNames } from '../support/own-names.ts'
 import { PLAIN_WORD } from '../support/shell-words.ts'
 import { outsiderRefusal } from './discovery/outsider.ts'
 import type { Target } from './inventory/target.ts'
-import { isLocalHost } from './member-host.ts'
-import { containerSupervisor } from './supervisor/container.ts'
-import { type MemberAction, type Supervisor, UNOBSERVED } from './supervisor/model.ts'
-import { hostSupervisor } from './supervisor/on-host.ts'
-import { sandboxSupervisor } from './supervisor/sandbox.ts'
-import { type Subject, writtenActions } from './supervisor/subject.ts'
-import { type WrittenCommands, withStopAndStart } from './supervisor/written.ts'
 
 export type { MemberAction }
 

@@ -1,10 +1,10 @@
 /* Identifies the member that an `exec` reaches, by its myid or else by its host name. */
 
 import { hostname } from 'node:os'
+import { configuredDirectories, isLocalHost, memberHost, readMyId } from '../hosts/member-host.ts'
+import { surveyHost } from '../hosts/survey/survey.ts'
 import type { CommandValues, Executor } from '../net/remote/command.ts'
 import { isCode } from '../support/errors.ts'
-import { configuredDirectories, isLocalHost, memberHost, readMyId } from './member-host.ts'
-import { surveyHost } from './survey/survey.ts'
 
 export interface Probe {
   /** `verified` by myid, `inferred` from the host name, or why the member could not be identified. */

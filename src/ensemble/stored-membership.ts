@@ -1,13 +1,13 @@
 /* Reads the membership from the files of the running members, which do not report it while they have no leader. */
 
 import { votersOf } from '../config/ensemble.ts'
+import { surveyMember } from '../hosts/survey/member.ts'
+import type { Survey } from '../hosts/survey/model.ts'
+import { isUnknownStart, nextStartOf, predatesConfig } from '../hosts/survey/next-start.ts'
 import type { Membership } from '../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../net/observe/model.ts'
 import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Target } from './inventory/target.ts'
-import { isUnknownStart, nextStartOf, predatesConfig } from './preflight/next-start.ts'
-import { surveyMember } from './survey/member.ts'
-import type { Survey } from './survey/model.ts'
 
 /** Null if no list can be read through `exec`, or if the lists do not decide. Throws `interrupted`. */
 export async function storedMembership(

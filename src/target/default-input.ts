@@ -6,7 +6,7 @@
 import { isAbsolute } from 'node:path'
 import type { TargetBase } from '../config/inventory/build-target.ts'
 import type { LiveOptions, Selector } from '../config/inventory/target.ts'
-import { isLocalHost } from '../ensemble/member-host.ts'
+import { isLocalHost } from '../hosts/member-host.ts'
 import { reportChosenTarget } from '../support/chosen-target.ts'
 import { ignoreKinds, ZkopsError } from '../support/errors.ts'
 import { type HostAddress, THIS_HOST } from '../support/host-address.ts'

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Takes the place of installation.sh in a container, whose environment also describes a server that does not run.
-# src/ensemble/survey/container-prelude.ts sets "container_args" and "container_user" for a stopped container.
+# src/hosts/survey/container-prelude.ts sets "container_args" and "container_user" for a stopped container.
 # shellcheck disable=SC2034 # survey.sh uses the variables.
 find_services() { servers=$(list_servers); }
 for name in service_configs select_services service_files describe_services describe_start may_be_one shares_base; do eval "$name() { :; }"; done

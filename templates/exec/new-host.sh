@@ -1,6 +1,6 @@
 #!/bin/sh
 # Describes a host before an installation. It follows installation.sh, config/install-functions.sh and existing.sh, and only reads.
-# src/ensemble/survey/new-host.ts describes the arguments and the output. Each list has one entry on each line.
+# src/hosts/survey/new-host.ts describes the arguments and the output. Each list has one entry on each line.
 # shellcheck disable=SC2034,SC2086,SC2154,SC2317 # The functions share variables, "each" calls them, and each group is an option.
 config=$1 conf=${1%/*} data=$2 logs=$3 user=$4 unit=$5 keeps_unit=$6 peers_conf=$7 launcher=$8 java=$9
 shift 9

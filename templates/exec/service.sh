@@ -1,5 +1,5 @@
 #!/bin/sh
-# The functions with which src/ensemble/supervisor/ examines, stops and starts a server's service.
+# The functions with which src/hosts/supervisor/ examines, stops and starts a server's service.
 # "section" and "try" come from src/net/remote/frame.ts.
 # shellcheck disable=SC2016,SC2086 # Unit names have no spaces, and the quoted programs are for other shells.
 set -f

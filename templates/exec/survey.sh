@@ -3,7 +3,7 @@
 # Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs, and INSTALLATION the whole record
 # of the installation. The script only reads. It follows processes.sh, and either installation.sh and neighbours.sh, or container.sh.
 # Each PATH is a further file that the server would open.
-# "section" and "try" come from src/net/remote/frame.ts, and src/ensemble/survey/parse.ts describes the output.
+# "section" and "try" come from src/net/remote/frame.ts, and src/hosts/survey/parse.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC2154,SC3013 # Process directories have plain names, and every shell has -ef.
 id=$1 port=$2 config=$3 given_data=$4 given_logs=$5 diagnosis=$6 thorough=$6$7
 shift 7

@@ -11,7 +11,7 @@ const TOPICS = [
 /** The directories of src/, lowest first. A file may import only from its own directory and from earlier ones. */
 const ORDER = [
   ...'support schemas formats tree config quorum io datadir net sandbox'.split(' '),
-  ...'ensemble change znodes apps backup input serverlog'.split(' '),
+  ...'hosts ensemble change znodes apps backup input serverlog'.split(' '),
   ...TOPICS.map((topic) => `operations/${topic}`),
   'target',
   'render',

@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { baseOfConnect } from '../../src/config/inventory/build-target.ts'
 import { serverOf } from '../../src/config/inventory/inventory.ts'
 import { memberActions } from '../../src/ensemble/member-actions.ts'
-import { CutShortError } from '../../src/ensemble/supervisor/command.ts'
-import { resetFailedCommand } from '../../src/ensemble/supervisor/systemctl.ts'
+import { CutShortError } from '../../src/hosts/supervisor/command.ts'
+import { resetFailedCommand } from '../../src/hosts/supervisor/systemctl.ts'
 
 test.each([
   ['systemctl restart zookeeper', 'systemctl reset-failed zookeeper'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Survey } from '../../src/ensemble/survey/model.ts'
+import type { Survey } from '../../src/hosts/survey/model.ts'
 import { surveyedJvm } from '../../src/input/member/jvm.ts'
 
 const [ENV, UNIT] = ['/conf/java.env', '/etc/systemd/system/zk.service']

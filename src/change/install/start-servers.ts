@@ -1,6 +1,6 @@
 /* Starts servers together, waits until they serve, and explains a start that fails. */
 
-import { surveyHost } from '../../ensemble/survey/survey.ts'
+import { surveyHost } from '../../hosts/survey/survey.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'

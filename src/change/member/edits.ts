@@ -5,7 +5,7 @@
 
 import { existsSync, lstatSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { mapPaths } from '../files/bundle-paths.ts'
 import { listBundles } from '../files/read-bundles.ts'
 import type { Bundle } from '../files/undo-bundle.ts'

@@ -1,7 +1,7 @@
 /* Whether the ensemble allows one member to be stopped for a change to its files. Pure. */
 
 import { type StopVerdict, stopWarning } from '../../ensemble/stop/verdict.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ACCEPT_DOWNTIME, DOWNTIME } from '../restart/rollout.ts'
 import { syncCountMismatch } from '../restart/sync-count.ts'

@@ -1,7 +1,7 @@
 /* Stops a member for a change to its files, checks that it stays stopped, and starts it. */
 
-import type { MemberAction, Service } from '../../ensemble/supervisor/model.ts'
-import { hasStopped, waitWhile } from '../../ensemble/supervisor/stopped.ts'
+import type { MemberAction, Service } from '../../hosts/supervisor/model.ts'
+import { hasStopped, waitWhile } from '../../hosts/supervisor/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { isPortOpen, type RestartWork, runAction } from '../restart/commands.ts'
 import { watchStart } from '../restart/failed-start.ts'

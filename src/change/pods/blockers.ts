@@ -5,7 +5,7 @@
 
 import { evidenceOf } from '../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../ensemble/stop/verdict.ts'
-import { locateMember } from '../../ensemble/survey/locate.ts'
+import { locateMember } from '../../hosts/survey/locate.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import { blockersOf, type HoldGoal } from '../../net/platform/pod-plan.ts'
 import type { PodSet, SetPod } from '../../net/platform/pod-set.ts'

@@ -1,5 +1,5 @@
 /* A StatefulSet as a supervisor: a stop holds the pods of members, and a start releases them. */
-import type { Service } from '../../ensemble/supervisor/model.ts'
+import type { Service } from '../../hosts/supervisor/model.ts'
 import { type HoldStep, holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { objectsFrom, type PodSet, readAgain } from '../../net/platform/pod-set.ts'

@@ -16,7 +16,7 @@ import {
 } from '../../ensemble/restart/compare.ts'
 import { compareLaunch, type Launch } from '../../ensemble/restart/launch.ts'
 import type { LaunchComparison } from '../../ensemble/restart/peer-launch.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { clock } from '../../support/clock.ts'
 import { type Comparisons, regressionOf } from './aspects.ts'
 import { parentsOf, portsOf, sampleData } from './baseline.ts'

@@ -1,7 +1,7 @@
 /* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
 
-import type { ServiceState } from '../../ensemble/supervisor/model.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { ServiceState } from '../../hosts/supervisor/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { clock } from '../../support/clock.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import type { LoggedCause, RestartEnv } from './commands.ts'

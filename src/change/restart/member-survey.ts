@@ -1,8 +1,8 @@
 /* Surveys the host of a member. Its paths come from the inventory, the sandbox or the server, in that order. */
 
-import { isLocalHost } from '../../ensemble/member-host.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
-import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
+import { isLocalHost } from '../../hosts/member-host.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../hosts/survey/survey.ts'
 import { serverFiles } from '../../sandbox/files.ts'
 import type { RestartEnv } from './commands.ts'
 import { actionMember, type RollMember } from './view.ts'

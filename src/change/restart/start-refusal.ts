@@ -1,6 +1,6 @@
 /* Refuses a change whose start would fail, or would run the server as root. */
 import { lastWriterOf } from '../../ensemble/restart/launch.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { RestartEnv } from './commands.ts'
 import { actionMember, type RollMember } from './view.ts'

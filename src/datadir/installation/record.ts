@@ -11,7 +11,7 @@
  * For "host":
  *   systemd yes, problem TEXT    systemd is running, and why it could not be queried
  *   server PID CONFIG, config    each server process, and each configuration on the host
- * src/ensemble/installation/parse.ts reads the keys that describe one server.
+ * src/hosts/installation/parse.ts reads the keys that describe one server.
  */
 import type { Account } from '../access/permissions.ts'
 

@@ -1,12 +1,12 @@
 /* Answers whether clients can use each client port of a member now, as seen from this machine. */
 import { hasInventory } from '../../config/inventory/target.ts'
 import { type Member, memberId, settingOf } from '../../config/member.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember, type ObserveOptions } from '../../net/observe/model.ts'
 import { accessOf } from '../access.ts'
 import type { Target } from '../inventory/target.ts'
-import type { Survey } from '../survey/model.ts'
 import { type ClientPort, configuredPorts, hasAnswered, type PortSources } from './configured.ts'
 import { hasSucceeded, judgePort, type PortVerdict, type ServerLoad } from './judge.ts'
 import type { Probe } from './probe.ts'
@@ -83,7 +83,7 @@ async function configOf(
   survey: Survey | undefined,
 ): Promise<{ readonly config: Member; readonly isUncertain: boolean } | undefined> {
   if (survey !== undefined) {
-    const { isUnknownStart, nextStartOf, predatesConfig } = await import('../preflight/next-start.ts')
+    const { isUnknownStart, nextStartOf, predatesConfig } = await import('../../hosts/survey/next-start.ts')
     const next = nextStartOf(idOf(member) ?? 0, survey)
     if (!isUnknownStart(next)) return { config: next.config, isUncertain: predatesConfig(survey) }
   }

@@ -1,8 +1,8 @@
 /* Decides which client ports a restart closes or moves, by comparing a member's current and next files. Pure. */
 
 import { type Member, settingOf } from '../../config/member.ts'
+import type { NextStart } from '../../hosts/survey/next-start.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
-import type { NextStart } from '../preflight/next-start.ts'
 import { type ClientPortKind, PORT_KEYS, PORT_KINDS } from './configured.ts'
 
 export type PortFiles = Pick<NextStart, 'config' | 'list'>

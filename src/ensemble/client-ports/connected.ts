@@ -1,8 +1,8 @@
 /* Finds the clients of a port in the kernel's socket table, because servers do not allow `cons` by default. */
 
+import { listenerScript, readListeners, readSockets, socketScript } from '../../hosts/survey/socket-scripts.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { runScript } from '../../net/remote/script.ts'
-import { listenerScript, readListeners, readSockets, socketScript } from '../network/socket-scripts.ts'
 
 /** Returns the address of each connection, or undefined if the executor does not see the server's sockets. */
 export async function connectedAddresses(

@@ -68,7 +68,7 @@ async function askContainer(executor: Executor, name: string, search: Search): P
   const inspection = await inspect(executor, signal)
   if (inspection === undefined || !needsTemporary(inspection.inspected, Date.now())) return execReport
 
-  const { preludeOf } = await import('../survey/container-prelude.ts')
+  const { preludeOf } = await import('../../hosts/survey/container-prelude.ts')
   const prelude = await preludeOf(inspection, null)
   if (prelude instanceof ZkopsError) return prelude
   return parseScriptResult(

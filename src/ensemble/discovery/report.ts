@@ -17,10 +17,10 @@ import { posix } from 'node:path'
 import { buildMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, settingsOf } from '../../config/member.ts'
+import { flagsOfCommand, systemProperties } from '../../hosts/survey/flags.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import { groupBy } from '../../support/group.ts'
 import { unbracketed } from '../../support/host-port.ts'
-import { flagsOfCommand, systemProperties } from '../survey/flags.ts'
 import { downUnitsIn } from './down-units.ts'
 
 export type ReportSection = Pick<Section, 'kind' | 'detail' | 'body'>

@@ -4,12 +4,12 @@
  */
 
 import { Duplex } from 'node:stream'
+import type { MemberHost } from '../../hosts/member-host.ts'
 import { acceptsPlaintext } from '../../net/plain-port.ts'
 import type { ReachOptions } from '../../net/reach.ts'
 import { type ServedChain, servedChain } from '../../net/served-chain.ts'
 import { type HostPort, unbracketed } from '../../support/host-port.ts'
 import { printfFormat, quoted } from '../../support/shell-words.ts'
-import type { MemberHost } from '../member-host.ts'
 import { EXEC_MS } from './probe.ts'
 import { isPlainHost, limitedFunction } from './script.ts'
 

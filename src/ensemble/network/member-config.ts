@@ -2,10 +2,10 @@
 
 import { loadMember } from '../../config/files/load.ts'
 import { type Member, settingOf } from '../../config/member.ts'
+import { memberHost } from '../../hosts/member-host.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { MAX_PORT } from '../../support/host-address.ts'
-import { memberHost } from '../member-host.ts'
 
 /** Reads zoo.cfg through `exec`. Null if `exec` or `config` is unset or the read fails. Throws `interrupted`. */
 export async function remoteConfig(server: Executor, signal: AbortSignal): Promise<Member | null> {

@@ -6,12 +6,12 @@
 
 import { normalizeHost } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
+import type { Socket } from '../../hosts/survey/socket-scripts.ts'
 import { groupBy } from '../../support/group.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { MemberProbe, PathFault, ProbedLink } from './model.ts'
 import { isWildcard, resolvedAddress } from './path-names.ts'
 import { traceConnection } from './probe.ts'
-import type { Socket } from './socket-scripts.ts'
 
 /** An open link to an election port whose resolved `address` is not known to belong to the member `to`. */
 interface Doubt {

@@ -4,11 +4,11 @@
  */
 
 import { hostKind } from '../../config/topology.ts'
+import { isLocalHost } from '../../hosts/member-host.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { clock } from '../../support/clock.ts'
 import { groupBy } from '../../support/group.ts'
 import { LIMITS, reasonText } from '../../support/plan-phrases.ts'
-import { isLocalHost } from '../member-host.ts'
 import { judgeLinks, masterFaults } from './judge-links.ts'
 import { type PathOptions, probeMember } from './member-links.ts'
 import { misdirectedLinks } from './misdirected.ts'

@@ -1,4 +1,12 @@
 /* Probes ports and resolves names from a member's host, and traces a connection from one host to another. */
+
+import {
+  listenerScript,
+  readListeners,
+  readSockets,
+  type Socket,
+  socketScript,
+} from '../../hosts/survey/socket-scripts.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { runScript } from '../../net/remote/script.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -7,7 +15,6 @@ import { MAX_WAIT_MS } from '../../support/limits.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { Link, ProbedLink, ResolvedNames } from './model.ts'
 import { isPlainHost, preferredAddress, probeScript, readAddresses, readPort } from './script.ts'
-import { listenerScript, readListeners, readSockets, type Socket, socketScript } from './socket-scripts.ts'
 
 export interface ProbeOptions {
   /** Links and names whose host is not valid in a shell command are left out. */

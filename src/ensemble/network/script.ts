@@ -8,11 +8,9 @@
  */
 
 import type { Reach, ReachOutcome } from '../../net/reach.ts'
-import type { Section } from '../../net/remote/frame.ts'
+import type { Sections } from '../../net/remote/frame.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import type { Link } from './model.ts'
-
-export type Sections = readonly Pick<Section, 'kind' | 'detail'>[]
 
 /** Whether a host name needs no quoting in a shell command. */
 export const isPlainHost = (host: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._:-]{0,254}$/.test(unbracketed(host))

@@ -1,5 +1,5 @@
+import type { Survey } from '../../hosts/survey/model.ts'
 import { quoted } from '../../support/shell-words.ts'
-import type { Survey } from '../survey/model.ts'
 
 /** The command with which root lets a server store its membership beside its zoo.cfg. Undefined if none is needed or known. */
 export function configDirectoryCommand({ configDir, user }: Survey): string | undefined {

@@ -6,8 +6,8 @@
 import { parseProperties } from '../../config/java/properties.ts'
 import type { Release } from '../../config/release.ts'
 import { predictVerdict, type ServerView } from '../../config/verdict/verdict.ts'
+import { bytesOf, type NextStart } from '../../hosts/survey/next-start.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
-import { bytesOf, type NextStart } from './next-start.ts'
 
 /** These errors depend on the class path, or on JVM flags that a start script may add. */
 const DEPENDS_ON_JVM = /class was not found|Multiple address feature is disabled|No auth provider configured/

@@ -5,6 +5,7 @@
 
 import { posix } from 'node:path'
 import { type DirectoryListing, logsIn, snapshotsIn } from '../../datadir/startup/listing.ts'
+import { predatesConfig } from '../../hosts/survey/next-start.ts'
 import { pathInUse } from '../stop/directories.ts'
 import type { StopVerdict } from '../stop/verdict.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
@@ -18,7 +19,6 @@ import {
   roleOf,
   versionDirectoriesOf,
 } from './data.ts'
-import { predatesConfig } from './next-start.ts'
 
 const RESTORE_SETTING = 'Restore the setting that the running server uses'
 

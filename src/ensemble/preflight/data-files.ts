@@ -7,7 +7,8 @@ import { type AccessVerdict, judgeReads } from '../../datadir/access/obstacles.t
 import { mixedDirectories } from '../../datadir/startup/directory-checks.ts'
 import { logsIn, snapshotsIn } from '../../datadir/startup/listing.ts'
 import { type LoaderSettings, loaderSettings, needsSnapshot } from '../../datadir/startup/settings.ts'
-import { epochStartOf } from '../survey/epochs.ts'
+import { epochStartOf } from '../../hosts/survey/epochs.ts'
+import { isUnknownStart, propertiesOf } from '../../hosts/survey/next-start.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 import {
   accessRemedy,
@@ -21,7 +22,6 @@ import {
   type VersionDirectories,
   versionDirectoriesOf,
 } from './data.ts'
-import { isUnknownStart, propertiesOf } from './next-start.ts'
 
 /** Checks the layout of the files first, then the permission to read them, and then the epochs. */
 export function judgeDataFiles(evidence: DataEvidence): Outcome {

@@ -10,11 +10,11 @@ import { accessCommands } from '../../datadir/access/remedies.ts'
 import type { StartEvidence } from '../../datadir/access/start-evidence.ts'
 import type { DirectoryListing } from '../../datadir/startup/listing.ts'
 import { directoriesByUse, type Role } from '../../datadir/startup/settings.ts'
+import type { Directory, Survey } from '../../hosts/survey/model.ts'
+import { isUnknownStart, type NextStart, type UnknownStart } from '../../hosts/survey/next-start.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { SurveyedServer } from '../stop/directories.ts'
-import type { Directory, Survey } from '../survey/model.ts'
 import { type CheckItem, checkItem } from './answer.ts'
-import { isUnknownStart, type NextStart, type UnknownStart } from './next-start.ts'
 
 export interface DataEvidence extends SurveyedServer {
   readonly release: Release

@@ -2,12 +2,13 @@
 
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { isUnknownStart, type NextStart, nextStartOf, type UnknownStart } from '../../hosts/survey/next-start.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import type { CommandTarget } from '../member-command.ts'
 import { seesOwnFiles } from '../stop/directories.ts'
 import { judgeStop, type StopVerdict, stopWarning, type UnsafeStop } from '../stop/verdict.ts'
-import type { Survey } from '../survey/model.ts'
 import {
   type Answer,
   checkItem,
@@ -25,7 +26,6 @@ import { judgeDataDirectory } from './data-directory.ts'
 import { judgeDataFiles } from './data-files.ts'
 import { judgeDisks } from './disks.ts'
 import { judgeMembership } from './membership.ts'
-import { isUnknownStart, type NextStart, nextStartOf, type UnknownStart } from './next-start.ts'
 import { judgeAccess, judgeLauncher } from './start-files.ts'
 
 export interface MemberEvidence {

@@ -3,6 +3,7 @@
 import { isQuorum, votersOf } from '../../config/ensemble.ts'
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
+import type { NextStart } from '../../hosts/survey/next-start.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { findSplitBrain } from '../../quorum/rolling-change.ts'
 import { isCode } from '../../support/errors.ts'
@@ -11,7 +12,6 @@ import { nameList } from '../network/model.ts'
 import type { Remedy } from '../remedies.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 import type { MemberEvidence } from './judge.ts'
-import type { NextStart } from './next-start.ts'
 import { completeVotingView, listChange, quorumList } from './server-lists.ts'
 
 type MembershipEvidence = Pick<MemberEvidence, 'id' | 'answer' | 'release' | 'expected'>

@@ -5,12 +5,12 @@ import { listeningPorts, portsConflict } from '../../config/listening-ports.ts'
 import { effectiveOf, type Member, settingOf } from '../../config/member.ts'
 import { MIB, mib } from '../../config/profiles/sizing.ts'
 import { DEFAULT_RELEASE_LINE, minimumJava, type Release } from '../../config/release.ts'
+import type { HostRequest, NewHost } from '../../hosts/survey/new-host.ts'
 import { SUDO_EXEC } from '../../net/remote/command.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
-import type { HostRequest, NewHost } from '../survey/new-host.ts'
 
 export interface HostNeeds extends HostRequest {
   readonly id: number

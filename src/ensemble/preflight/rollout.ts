@@ -3,12 +3,12 @@
  * quorum model decides whether restarting them one at a time is safe, and in which order. Pure.
  */
 import { votersOf } from '../../config/ensemble.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { predatesConfig, SLACK_MS } from '../../hosts/survey/next-start.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { judgeRollingChange, listText, type RollingVerdict } from '../../quorum/rolling-change.ts'
 import { nameList } from '../network/model.ts'
-import type { Survey } from '../survey/model.ts'
 import { type FaultOutcome, no, type Outcome } from './answer.ts'
-import { predatesConfig, SLACK_MS } from './next-start.ts'
 import { completeVotingView, listChange, quorumList } from './server-lists.ts'
 
 export interface Rollout {

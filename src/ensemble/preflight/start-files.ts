@@ -5,10 +5,10 @@ import type { Release } from '../../config/release.ts'
 import { configuredStores, filesOfStore } from '../../config/security/configured-stores.ts'
 import { jaasPath } from '../../config/security/login-section.ts'
 import { denials, MAKE_READABLE, type ReadAccess } from '../../config/security/store.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { isAfterStart, isUnknownStart, type NextStart, type UnknownStart } from '../../hosts/survey/next-start.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
-import type { Survey } from '../survey/model.ts'
 import { checkItem, no, type Outcome, passIfExamined } from './answer.ts'
-import { isAfterStart, isUnknownStart, type NextStart, type UnknownStart } from './next-start.ts'
 
 export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
 

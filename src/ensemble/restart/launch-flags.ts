@@ -2,7 +2,7 @@
 
 import { isPublicProperty, REDACTED } from '../../config/disclosure.ts'
 import { mustAgree } from '../../config/rules/shared-keys.ts'
-import { systemProperties } from '../survey/flags.ts'
+import { systemProperties } from '../../hosts/survey/flags.ts'
 
 export const configKeyOf = (property: string): string => property.replace(/^zookeeper\./, '')
 export const disclosedValue = (name: string, value: string): string => (isPublicProperty(name) ? value : REDACTED)

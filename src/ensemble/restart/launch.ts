@@ -4,10 +4,10 @@
  */
 
 import { posix } from 'node:path'
+import { systemProperties } from '../../hosts/survey/flags.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { isAfterStart } from '../../hosts/survey/next-start.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
-import { isAfterStart } from '../preflight/next-start.ts'
-import { systemProperties } from '../survey/flags.ts'
-import type { Survey } from '../survey/model.ts'
 import { type Comparison, different, SAME, unknown } from './compare.ts'
 import { disclosedFlags, disclosedValue, flagsText, sharedProperties } from './launch-flags.ts'
 import {

@@ -3,10 +3,10 @@ import type { ServerLine } from '../../config/ensemble.ts'
 import type { Member } from '../../config/member.ts'
 import type { PeerHost } from '../../config/security/peer.ts'
 import { hostKind } from '../../config/topology.ts'
+import { type MemberHost, memberHost } from '../../hosts/member-host.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { type MemberHost, memberHost } from '../member-host.ts'
 
 const THIS_MACHINE = { id: 0, host: 'localhost', zone: null, config: null, dataDir: null, dataLogDir: null }
 

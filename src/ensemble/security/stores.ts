@@ -12,11 +12,11 @@ import {
   type StorePrefix,
 } from '../../config/security/configured-stores.ts'
 import { judgeStore, type MemberStore, type ReadAccess, type StoreEvidence } from '../../config/security/store.ts'
+import { type MemberHost, memberHost } from '../../hosts/member-host.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { packagedScript } from '../../net/remote/script.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { type MemberHost, memberHost } from '../member-host.ts'
 
 /** Null if the member's files are on this machine. */
 export function remoteHost(executor: Executor | null, signal: AbortSignal): MemberHost | null {

@@ -2,10 +2,10 @@
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
 import { directoriesByUse } from '../../datadir/startup/settings.ts'
+import type { Directory, Survey } from '../../hosts/survey/model.ts'
+import { predatesConfig } from '../../hosts/survey/next-start.ts'
+import { withoutVersion } from '../../hosts/survey/survey.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
-import { predatesConfig } from '../preflight/next-start.ts'
-import type { Directory, Survey } from '../survey/model.ts'
-import { withoutVersion } from '../survey/survey.ts'
 
 export interface SurveyedServer {
   readonly id: number

@@ -5,9 +5,9 @@
  */
 
 import { type DataFile, filesOf } from '../../datadir/access/start-evidence.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { SLACK_MS } from '../../hosts/survey/next-start.ts'
 import { isInQuorum, type MemberResponse } from '../../net/observe/model.ts'
-import { SLACK_MS } from '../preflight/next-start.ts'
-import type { Survey } from '../survey/model.ts'
 import { directoriesInUse, isVisible, pathInUse, seesOwnFiles } from './directories.ts'
 import { type Chain, type FileEvidence, SYSTEM_ZNODES, whyIncomplete } from './loss-signs.ts'
 

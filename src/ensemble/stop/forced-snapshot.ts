@@ -7,10 +7,10 @@
 
 import { numberOf } from '../../config/member.ts'
 import { counterOf } from '../../formats/zxid.ts'
+import type { Directory } from '../../hosts/survey/model.ts'
+import { isUnknownStart, nextStartOf, predatesConfig } from '../../hosts/survey/next-start.ts'
 import { isInQuorum } from '../../net/observe/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { isUnknownStart, nextStartOf, predatesConfig } from '../preflight/next-start.ts'
-import type { Directory } from '../survey/model.ts'
 import type { UsedDirectories } from './directories.ts'
 import type { StopEvidence } from './verdict.ts'
 

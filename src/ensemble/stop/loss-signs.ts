@@ -12,9 +12,9 @@ import { type DataFile, filesOf } from '../../datadir/access/start-evidence.ts'
 import { zxidFromName } from '../../datadir/names.ts'
 import { loaderSettings } from '../../datadir/startup/settings.ts'
 import { counterOf, follows } from '../../formats/zxid.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { isUnknownStart, nextStartOf, propertiesOf, SLACK_MS } from '../../hosts/survey/next-start.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { isUnknownStart, nextStartOf, propertiesOf, SLACK_MS } from '../preflight/next-start.ts'
-import type { Survey } from '../survey/model.ts'
 import type { SurveyedServer, UsedDirectories } from './directories.ts'
 
 /** The result of a start that was simulated after the server's response. */

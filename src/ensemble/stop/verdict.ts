@@ -6,8 +6,8 @@
  */
 import { type Ensemble, spareVoters } from '../../config/ensemble.ts'
 import { nearestRelease } from '../../config/release.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { isInQuorum } from '../../net/observe/model.ts'
-import type { Survey } from '../survey/model.ts'
 import { type FilesVerdict, judgeFiles } from './files.ts'
 import type { FileEvidence } from './loss-signs.ts'
 

@@ -1,7 +1,7 @@
 /* The JVM flags of a member, from its environment files, its units and its process. Pure. */
 import { type JvmEnv, parseJvmFlags } from '../../config/jvm-env.ts'
-import { isAfterStart, launcherEnv } from '../../ensemble/preflight/next-start.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { isAfterStart, launcherEnv } from '../../hosts/survey/next-start.ts'
 
 const PROPERTY_OR_MEMORY_FLAG = /^-(D|Xm[sx]|XX:Max)/
 

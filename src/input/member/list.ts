@@ -2,7 +2,7 @@
 
 import { basename, dirname, join } from 'node:path'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import type { locateDirectories } from '../../ensemble/survey/locate-directories.ts'
+import type { locateDirectories } from '../../hosts/survey/locate-directories.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { inZxidOrder, zxidOf } from './listed-files.ts'
 import type { MemberOptions } from './open.ts'

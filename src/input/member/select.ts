@@ -1,6 +1,6 @@
 /* Finds the members that --ensemble and --member select, and their files. */
 import { isNoTarget, selectedServer, type Target } from '../../config/inventory/target.ts'
-import { isLocalHost } from '../../ensemble/member-host.ts'
+import { isLocalHost } from '../../hosts/member-host.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { MemberSelection } from '../open.ts'
 

@@ -22,6 +22,8 @@ export interface Section {
   readonly error?: string
 }
 
+export type Sections = readonly Pick<Section, 'kind' | 'detail'>[]
+
 export interface Frame {
   /** The script's exit status, or null if the output ends before it. */
   readonly exitCode: number | null

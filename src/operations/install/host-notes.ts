@@ -1,6 +1,6 @@
 /* The notes of a plan about the hosts on which it installs servers. */
 
-import type { NewHost } from '../../ensemble/survey/new-host.ts'
+import type { NewHost } from '../../hosts/survey/new-host.ts'
 import { UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { BACKUP_DIRECTORY } from '../config/generate/service.ts'

@@ -1,7 +1,7 @@
 /* Decides whether a change to a member stops and starts its server, and what is left for the operator. Pure. */
 import { hasEdits } from '../../change/member/edits.ts'
 import { downtimeNotes, type RollMember, type RollView } from '../../change/restart/view.ts'
-import type { MemberAction, Service, Supervisor } from '../../ensemble/supervisor/model.ts'
+import type { MemberAction, Service, Supervisor } from '../../hosts/supervisor/model.ts'
 import type { PodHold } from '../../net/platform/pod-set.ts'
 import type { Check } from '../../support/change.ts'
 import type { RehearsedJob } from './rehearse.ts'

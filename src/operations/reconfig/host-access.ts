@@ -5,9 +5,9 @@
 
 import type { ServerLine } from '../../config/ensemble.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import { isLocalHost } from '../../ensemble/member-host.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
-import { surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
+import { isLocalHost } from '../../hosts/member-host.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { surveyHost, surveyOrFailure } from '../../hosts/survey/survey.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
 

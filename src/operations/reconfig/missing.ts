@@ -1,7 +1,7 @@
 /* Finds out what `reconfig add` still lacks: access to the hosts, reconfigEnabled, or a login with write access. */
 
 import { configDirectoryCommand } from '../../ensemble/preflight/config-directory.ts'
-import { locateMember } from '../../ensemble/survey/locate.ts'
+import { locateMember } from '../../hosts/survey/locate.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { additionSteps } from './addition-steps.ts'
 import { checkAuthorization } from './authorised.ts'

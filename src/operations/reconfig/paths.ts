@@ -6,9 +6,9 @@
 
 import type { ServerLine } from '../../config/ensemble.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import { memberHost } from '../../ensemble/member-host.ts'
 import type { PathMember, PathReport, PortKind } from '../../ensemble/network/model.ts'
 import { executorOf, probePaths } from '../../ensemble/network/paths.ts'
+import { memberHost } from '../../hosts/member-host.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'

@@ -4,8 +4,8 @@
  */
 
 import { type ActionMember, type MemberAction, memberActions, noCommandError } from '../../ensemble/member-actions.ts'
-import type { Supervisor } from '../../ensemble/supervisor/model.ts'
 import { verifyExecutors } from '../../ensemble/verify-executors.ts'
+import type { Supervisor } from '../../hosts/supervisor/model.ts'
 import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
 import { type PlanStep, reversibleStep, throwIfRefused } from '../../support/change.ts'
 import { warn } from '../../support/warn.ts'

@@ -6,7 +6,7 @@
 import type { ServerWork } from '../../change/install/servers.ts'
 import { onEach, siteName } from '../../change/install/site.ts'
 import { type Launch, launchOf } from '../../ensemble/restart/launch.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { pathsOfInstaller } from '../config/generate/service.ts'
 import { hostNotes } from '../install/host-notes.ts'

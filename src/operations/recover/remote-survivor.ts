@@ -6,7 +6,7 @@
 import { dirname } from 'node:path'
 import { loadMember } from '../../config/files/load.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
-import { withoutVersion } from '../../ensemble/survey/survey.ts'
+import { withoutVersion } from '../../hosts/survey/survey.ts'
 import type { MemberLocation, RemoteCopy } from '../../input/member/open.ts'
 import { remoteSource } from '../config/joiner/remote-source.ts'
 import { sourceOf } from '../config/joiner/source.ts'

@@ -3,7 +3,7 @@
 import { posix } from 'node:path'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { entersContainer } from '../../ensemble/command-routes.ts'
-import { type MemberHost, memberHost, SUDO_EXEC } from '../../ensemble/member-host.ts'
+import { type MemberHost, memberHost, SUDO_EXEC } from '../../hosts/member-host.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { RollEnv } from './work.ts'

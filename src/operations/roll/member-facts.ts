@@ -7,7 +7,7 @@ import { surveyOf } from '../../change/restart/member-survey.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { assumedVersions, DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { executorOf } from './runtime.ts'
 import type { RollEnv } from './work.ts'
 

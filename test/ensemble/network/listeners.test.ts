@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { probeFrom } from '../../../src/ensemble/network/probe.ts'
 import { preferredAddress } from '../../../src/ensemble/network/script.ts'
-import { readListeners } from '../../../src/ensemble/network/socket-scripts.ts'
+import { readListeners } from '../../../src/hosts/survey/socket-scripts.ts'
 import { fakeMember } from '../../helpers/mocks/fake-member.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
 

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { createServer } from 'node:tls'
 import { afterAll, expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
-import { type MemberHost, memberHost } from '../../../src/ensemble/member-host.ts'
 import { relayedChain } from '../../../src/ensemble/network/election-port.ts'
 import { readStores } from '../../../src/ensemble/security/stores.ts'
+import { type MemberHost, memberHost } from '../../../src/hosts/member-host.ts'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 
 const authority = createOpensslCa()

@@ -1,5 +1,5 @@
 /* A host that can take a new server, as the sections of its survey. */
-import { parseNewHost } from '../../../src/ensemble/survey/new-host.ts'
+import { parseNewHost } from '../../../src/hosts/survey/new-host.ts'
 
 export const NEEDS = {
   id: 4,

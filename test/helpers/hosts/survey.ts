@@ -1,5 +1,5 @@
 /* Surveys a test host from the test's own process. */
-import { type SurveyOptions, surveyHost } from '../../../src/ensemble/survey/survey.ts'
+import { type SurveyOptions, surveyHost } from '../../../src/hosts/survey/survey.ts'
 import type { Host } from './host.ts'
 
 interface Options extends Partial<SurveyOptions> {

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { preludeOf } from '../../../src/ensemble/survey/container-prelude.ts'
+import { preludeOf } from '../../../src/hosts/survey/container-prelude.ts'
 import { type Container, containerOf } from '../../../src/net/platform/container.ts'
 import {
   needsTemporary,

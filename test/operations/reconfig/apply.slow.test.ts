@@ -27,7 +27,7 @@ vi.mock('../../../src/net/client/session.ts', () => ({
 }))
 
 // The model has neither hosts nor trees to compare.
-vi.mock('../../../src/ensemble/survey/survey.ts', async (original) => ({
+vi.mock('../../../src/hosts/survey/survey.ts', async (original) => ({
   ...(await original<object>()),
   surveyHost: async () => ({ survey: undefined }),
 }))

@@ -1,8 +1,8 @@
 /* A member on another host or in a container as the source of a backup. */
 
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
-import { locateDirectories } from '../../../ensemble/survey/locate-directories.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
+import { locateDirectories } from '../../../hosts/survey/locate-directories.ts'
 import { type MemberLocation, openLocated } from '../../../input/member/open.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { noProgress } from '../../../support/progress.ts'

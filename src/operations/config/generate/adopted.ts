@@ -44,8 +44,8 @@ async function adoptableConfig(
   servers: readonly InventoryServer[],
   signal: AbortSignal,
 ): Promise<Member | undefined> {
-  const { surveyHost } = await import('../../../ensemble/survey/survey.ts')
-  const { isUnknownStart, nextStartOf } = await import('../../../ensemble/preflight/next-start.ts')
+  const { surveyHost } = await import('../../../hosts/survey/survey.ts')
+  const { isUnknownStart, nextStartOf } = await import('../../../hosts/survey/next-start.ts')
   const port = server.ports.client ?? server.ports.secure
   const response = await surveyHost(server, { signal, port, timeoutMs: TIMEOUT_MS }).catch(nullOnFailure)
   const survey = response?.survey

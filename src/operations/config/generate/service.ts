@@ -4,7 +4,7 @@ import type { SiteFile } from '../../../change/install/stage.ts'
 import type { ServerLine } from '../../../config/ensemble.ts'
 import type { JoinerPaths } from '../../../config/joiner/inputs.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
-import type { HostRequest } from '../../../ensemble/survey/new-host.ts'
+import type { HostRequest } from '../../../hosts/survey/new-host.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import { rendered } from './templates.ts'
 

@@ -36,8 +36,8 @@ export async function inventorySource(
   ids: readonly number[],
   signal: AbortSignal,
 ): Promise<Source | ReadFailure> {
-  const { isLocalHost } = await import('../../../ensemble/member-host.ts')
-  const { configPathOf } = await import('../../../ensemble/survey/locate.ts')
+  const { isLocalHost } = await import('../../../hosts/member-host.ts')
+  const { configPathOf } = await import('../../../hosts/survey/locate.ts')
   let problem = 'the inventory has no "config" and "exec" for a running member'
   for (const server of target.servers.filter(({ id }) => ids.includes(id))) {
     const config = await configPathOf(server, signal)

@@ -1,7 +1,7 @@
 /* Derives the name of a server's systemd unit from its inventory entry, or from the copied member (the peer). */
 
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
-import { startedUnit } from '../../../ensemble/supervisor/systemctl.ts'
+import { startedUnit } from '../../../hosts/supervisor/systemctl.ts'
 import type { Peer } from './peer.ts'
 import { hasInitScript } from './service-source.ts'
 

@@ -1,10 +1,10 @@
 /* Observes the members for data.save-tree, and simulates a start on the files of one. */
 import { asLazy } from '../../../config/inventory/target.ts'
 import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
-import { type MemberHost, memberHost } from '../../../ensemble/member-host.ts'
 import { observeFound } from '../../../ensemble/observe-target.ts'
 import { type RunningMember, surveyRunning } from '../../../ensemble/stop/observe.ts'
 import { writeHazard } from '../../../ensemble/stop/write-guard.ts'
+import { type MemberHost, memberHost } from '../../../hosts/member-host.ts'
 import { isCode } from '../../../support/errors.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import { type Examination, examine } from '../doctor/examine.ts'

@@ -1,6 +1,6 @@
 /* The differences between the members' clocks, and the time zone in which each member logs. */
 
-import type { ClockReading } from '../../../ensemble/survey/model.ts'
+import type { ClockReading } from '../../../hosts/survey/model.ts'
 import { offsetName, timeZoneOf } from '../../../support/time-zone.ts'
 
 /** The measurement is less precise than clock synchronization, so a difference below this is not corrected. */

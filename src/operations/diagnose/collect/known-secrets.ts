@@ -2,7 +2,7 @@
 
 import { isPublicProperty } from '../../../config/disclosure.ts'
 import { lastEntries, parseProperties } from '../../../config/java/properties.ts'
-import { systemProperties } from '../../../ensemble/survey/flags.ts'
+import { systemProperties } from '../../../hosts/survey/flags.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
 
 const SUSPECT_KEY = new RegExp(`${SUSPECT_NAME}$`, 'i')

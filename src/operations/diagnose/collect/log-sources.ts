@@ -1,7 +1,7 @@
 /* Determines a member's possible log locations from its process, its logging configuration and its launcher. */
 
 import { posix } from 'node:path'
-import type { Survey } from '../../../ensemble/survey/model.ts'
+import type { Survey } from '../../../hosts/survey/model.ts'
 import { utf8 } from '../../../net/remote/frame.ts'
 import { escapeGlob, logsIn, withRotations } from './log-patterns.ts'
 import { appenderFiles, logDirectories } from './logging-config.ts'

@@ -3,8 +3,8 @@
  * ${zookeeper.log.dir}/zookeeper.log. The variables come from the configuration itself and from the launcher.
  */
 
-import { expand, systemProperties } from '../../../ensemble/survey/flags.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
+import { expand, systemProperties } from '../../../hosts/survey/flags.ts'
+import type { Survey } from '../../../hosts/survey/model.ts'
 import { utf8 } from '../../../net/remote/frame.ts'
 import { absolutePaths, escapeGlob } from './log-patterns.ts'
 

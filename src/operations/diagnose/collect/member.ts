@@ -1,10 +1,10 @@
 /* Collects one member's data into its bundle directory. No data returned by the member determines a local path. */
 
 import type { TargetServer } from '../../../config/inventory/target.ts'
-import { isLocalHost } from '../../../ensemble/member-host.ts'
-import { systemProperties } from '../../../ensemble/survey/flags.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
-import { surveyHost } from '../../../ensemble/survey/survey.ts'
+import { isLocalHost } from '../../../hosts/member-host.ts'
+import { systemProperties } from '../../../hosts/survey/flags.ts'
+import type { Survey } from '../../../hosts/survey/model.ts'
+import { surveyHost } from '../../../hosts/survey/survey.ts'
 import type { Limits } from '../../../net/remote/capture.ts'
 import { lastLines } from '../../../net/remote/run.ts'
 import { copyOf, memberDirectory } from './bundle.ts'

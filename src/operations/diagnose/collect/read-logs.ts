@@ -1,7 +1,7 @@
 /* Fetches a member's logs: files and journals on its host, and a container's output from outside. */
 
 import type { TargetServer } from '../../../config/inventory/target.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
+import type { Survey } from '../../../hosts/survey/model.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { containerLogs } from '../../../net/platform/container-logs.ts'
 import { capture, type Limits } from '../../../net/remote/capture.ts'

@@ -1,4 +1,4 @@
-import type { ProcessState } from '../../../ensemble/survey/model.ts'
+import type { ProcessState } from '../../../hosts/survey/model.ts'
 import type { PlatformState } from '../../../net/platform/model.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count, Int, IsoTime } from '../../../support/json-types.ts'

@@ -1,7 +1,7 @@
 /* Judges the `access` sections that templates/exec/logs.sh prints. */
 
 import { posix } from 'node:path'
-import type { Survey } from '../../../ensemble/survey/model.ts'
+import type { Survey } from '../../../hosts/survey/model.ts'
 import type { Section } from '../../../net/remote/frame.ts'
 import type { CollectionProblem } from './problems.ts'
 

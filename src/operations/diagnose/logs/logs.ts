@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { TargetHosts } from '../../../config/inventory/target.ts'
-import { isLocalHost } from '../../../ensemble/member-host.ts'
+import { isLocalHost } from '../../../hosts/member-host.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { scriptTimeoutMs } from '../../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../../support/errors.ts'

@@ -2,6 +2,8 @@
 
 import type { RollMember } from '../../../change/restart/view.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
+import { isObstacle } from '../../../hosts/launcher/launcher.ts'
+import { DeniedRead } from '../../../hosts/launcher/read-text.ts'
 import { refusal } from '../../../support/change.ts'
 import { groupBy } from '../../../support/group.ts'
 import { rollFinding } from '../findings.ts'
@@ -9,8 +11,6 @@ import { accessAdvice } from '../host-access.ts'
 import type { RollEnv } from '../work.ts'
 import { type FlagRequest, type PlannedFlags, planFlags, routeOf } from './draft.ts'
 import { judgeFlags } from './judge.ts'
-import { isObstacle } from './launcher.ts'
-import { DeniedRead } from './read-text.ts'
 
 export interface FlagChange extends Judgement {
   readonly planned: readonly PlannedFlags[]

@@ -1,11 +1,11 @@
 /* The change of a member's JVM flags, as shown in the plan. Pure. */
 
 import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
+import { unmetFlags, type WantedFlags } from '../../../hosts/launcher/flags.ts'
 import { type DiffLine, lineDiff } from '../../../support/line-diff.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
 import type { ConfigDiff, SettingChange } from '../config-diff.ts'
 import type { PlannedFlags } from './draft.ts'
-import { unmetFlags, type WantedFlags } from './flags.ts'
 
 /** A value can be quoted in too many ways to find its end, so the rest of the line is hidden. */
 const SECRET_TAIL = new RegExp(`(${SUSPECT_NAME}\\s*[=:]).*`, 'is')

@@ -5,9 +5,9 @@
 
 import { redactJvmFlag } from '../../../config/disclosure.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
-import { effectiveFlags, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
-import type { FlagLauncher, JavaCommand, Obstacle, Texts } from './launcher.ts'
-import { mentions, occurrencesIn, replaceFlags } from './text.ts'
+import { effectiveFlags, isEmpty, unmetFlags, valuesIn, type WantedFlags } from '../../../hosts/launcher/flags.ts'
+import type { FlagLauncher, JavaCommand, Obstacle, Texts } from '../../../hosts/launcher/launcher.ts'
+import { mentions, occurrencesIn, replaceFlags } from '../../../hosts/launcher/text.ts'
 
 export interface FlagEdit {
   /** The new content of the files that change. */

@@ -3,10 +3,10 @@
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
 import { jvmOverhead } from '../../../config/profiles/memory.ts'
 import { heapFindings } from '../../../datadir/startup/heap.ts'
+import { heapBytesOf, MAX_HEAP, MIB } from '../../../hosts/launcher/flags.ts'
 import type { TreeSize } from '../../../tree/needs.ts'
 import type { RollEnv } from '../work.ts'
 import type { PlannedFlags } from './draft.ts'
-import { heapBytesOf, MAX_HEAP, MIB } from './flags.ts'
 
 /** A heap that takes more of the memory gets a warning. */
 const MAX_HEAP_SHARE = 0.75

@@ -4,13 +4,13 @@
  */
 
 import type { RollMember } from '../../../change/restart/view.ts'
+import { readText } from '../../../hosts/launcher/read-text.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { hostOf, replaceScript } from '../host-access.ts'
 import { configOf } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
 import { routeOf } from './draft.ts'
-import { readText } from './read-text.ts'
 import type { FlagDraft } from './saved.ts'
 
 export const isUnitFile = (path: string): boolean => path.startsWith('/etc/systemd/')

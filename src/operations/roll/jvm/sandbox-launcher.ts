@@ -1,8 +1,9 @@
 /* A sandbox has no launcher script. Its servers take further flags from a file with one on each line. */
+
+import type { FlagLauncher, JavaCommand } from '../../../hosts/launcher/launcher.ts'
 import { serverFiles } from '../../../sandbox/files.ts'
 import { ownJvmFlags, sharedJvmFlags } from '../../../sandbox/jvm-flags.ts'
 import type { SandboxSpec, ServerSpec } from '../../../sandbox/state.ts'
-import type { FlagLauncher, JavaCommand } from './launcher.ts'
 
 export function sandboxLauncher(spec: SandboxSpec, server: ServerSpec, text: string | null): FlagLauncher {
   const path = serverFiles(spec, server).jvmFlags

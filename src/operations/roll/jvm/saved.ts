@@ -5,10 +5,10 @@
 import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { WantedFlags } from '../../../hosts/launcher/flags.ts'
 import { putOwnFile } from '../../../io/replace-file.ts'
 import { attempt, ZkopsError } from '../../../support/errors.ts'
 import { LIMITS, readBounded } from '../../../support/limits.ts'
-import type { WantedFlags } from './flags.ts'
 
 export interface FlagState {
   /** The content by path, with one character per byte. Null for a file that does not exist. */

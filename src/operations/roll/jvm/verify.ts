@@ -3,11 +3,11 @@
 import { surveyOf } from '../../../change/restart/member-survey.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
 import { nameList } from '../../../ensemble/network/model.ts'
+import { flagText, isEmpty, unmetFlags, valuesIn, type WantedFlags } from '../../../hosts/launcher/flags.ts'
 import type { Check } from '../../../support/change.ts'
 import { groupBy } from '../../../support/group.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import type { RollEnv } from '../work.ts'
-import { flagText, isEmpty, unmetFlags, valuesIn, type WantedFlags } from './flags.ts'
 import type { FlagDraft } from './saved.ts'
 
 interface FlagComparison {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { mixesInstallations } from '../../../src/ensemble/survey/locate-directories.ts'
-import { directoryConflicts } from '../../../src/ensemble/survey/places.ts'
+import { mixesInstallations } from '../../../src/hosts/survey/locate-directories.ts'
+import { directoryConflicts } from '../../../src/hosts/survey/places.ts'
 
 const FILE_IDS = { '/data': '1', '/link': '1', '/logs': '2', '/other': '3' }
 const directories = Object.entries(FILE_IDS).map(([path, fileId]) => ({ path, owner: { fileId } }))

@@ -3,11 +3,11 @@
  * the facts in named sections, which are parsed here.
  */
 
-import { installationLibrary } from '../../../datadir/installation/script.ts'
-import type { Route } from '../../../ensemble/supervisor/command.ts'
-import { askHost, type HostOutput } from '../../../ensemble/supervisor/host.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
-import { call } from '../../../support/shell-words.ts'
+import { installationLibrary } from '../../datadir/installation/script.ts'
+import { call } from '../../support/shell-words.ts'
+import type { Route } from '../supervisor/command.ts'
+import { askHost, type HostOutput } from '../supervisor/host.ts'
+import type { Survey } from '../survey/model.ts'
 import type { Obstacle } from './launcher.ts'
 import type { Variables } from './service.ts'
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { inventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { memberActions } from '../../../src/ensemble/member-actions.ts'
-import { serviceOf } from '../../../src/ensemble/supervisor/model.ts'
-import { startOthersCommand } from '../../../src/ensemble/supervisor/systemctl.ts'
-import { leavesToHost, sudoQuestion, withStopAndStart, writtenUnit } from '../../../src/ensemble/supervisor/written.ts'
+import { serviceOf } from '../../../src/hosts/supervisor/model.ts'
+import { startOthersCommand } from '../../../src/hosts/supervisor/systemctl.ts'
+import { leavesToHost, sudoQuestion, withStopAndStart, writtenUnit } from '../../../src/hosts/supervisor/written.ts'
 
 function serverOf(fields: object) {
   return inventoryEnsemble('prod', { servers: [{ id: 1, host: 'zk1' }], exec: 'ssh {host}', ...fields }).servers[0]

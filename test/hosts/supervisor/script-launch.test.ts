@@ -5,9 +5,9 @@ import {
   callerEnvironment,
   environmentText,
   parseEnvironment,
-} from '../../../src/ensemble/supervisor/caller-environment.ts'
-import { flagsToBorrow, userOfStopped } from '../../../src/ensemble/supervisor/inferred-launch.ts'
-import { launcherCommand } from '../../../src/ensemble/supervisor/start-script.ts'
+} from '../../../src/hosts/supervisor/caller-environment.ts'
+import { flagsToBorrow, userOfStopped } from '../../../src/hosts/supervisor/inferred-launch.ts'
+import { launcherCommand } from '../../../src/hosts/supervisor/start-script.ts'
 
 /** A model of the assignments in zkEnv.sh and zkServer.sh. The host tests use the real scripts. */
 const LAUNCHER = `CLASSPATH="/opt/zk/bin/../lib/zk.jar:/conf:$CLASSPATH"

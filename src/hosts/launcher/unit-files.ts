@@ -4,8 +4,8 @@
  */
 
 import { posix } from 'node:path'
-import type { Unit } from '../../../ensemble/installation/model.ts'
-import type { Route } from '../../../ensemble/supervisor/command.ts'
+import type { Unit } from '../installation/model.ts'
+import type { Route } from '../supervisor/command.ts'
 import type { FlagFile } from './launcher.ts'
 import { readText } from './read-text.ts'
 import { dropInOf, type UnitFiles } from './service.ts'

@@ -4,8 +4,8 @@
  */
 
 import { posix } from 'node:path'
-import type { Route } from '../../../ensemble/supervisor/command.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
+import type { Route } from '../supervisor/command.ts'
+import type { Survey } from '../survey/model.ts'
 import { type Caller, callerOf } from './caller.ts'
 import type { Carrier, FlagFile, FlagLauncher, Texts } from './launcher.ts'
 import { isObstacle, type Obstacle } from './launcher.ts'

@@ -5,8 +5,8 @@ import { chmodSync, chownSync, mkdirSync, readdirSync, rmSync, symlinkSync, utim
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { locateDirectories } from '../../../src/ensemble/survey/locate-directories.ts'
-import { type SurveyOptions, surveyHost } from '../../../src/ensemble/survey/survey.ts'
+import { locateDirectories } from '../../../src/hosts/survey/locate-directories.ts'
+import { type SurveyOptions, surveyHost } from '../../../src/hosts/survey/survey.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'

@@ -1,7 +1,7 @@
 /* Edits the JVM flags in shell files, environment files and units. edit.ts verifies each edit with the launcher. Pure. */
 
-import { flagName } from '../../../config/launcher/flag-name.ts'
-import { escapeInQuotes } from '../../../support/shell-words.ts'
+import { flagName } from '../../config/launcher/flag-name.ts'
+import { escapeInQuotes } from '../../support/shell-words.ts'
 import { heapBytesOf, MAX_HEAP, MIB, type WantedFlags } from './flags.ts'
 import type { Assignment } from './systemd-syntax.ts'
 

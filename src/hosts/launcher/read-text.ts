@@ -1,8 +1,8 @@
 /* Reads the files that carry JVM flags from a member's host. They are decoded as Latin-1, which keeps every byte. */
 
-import { memberHost } from '../../../ensemble/member-host.ts'
-import type { Route } from '../../../ensemble/supervisor/command.ts'
-import { ZkopsError } from '../../../support/errors.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { memberHost } from '../member-host.ts'
+import type { Route } from '../supervisor/command.ts'
 
 /** The user of `exec` may not read a file. */
 export class DeniedRead extends ZkopsError {}

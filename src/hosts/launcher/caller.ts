@@ -4,11 +4,11 @@
  * are needed to predict the JVM flags.
  */
 
-import type { Unit } from '../../../ensemble/installation/model.ts'
-import { chooseSupervisor } from '../../../ensemble/supervisor/choose.ts'
-import type { Route } from '../../../ensemble/supervisor/command.ts'
-import { launchOfRunning, notedLaunch } from '../../../ensemble/supervisor/script-launch.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
+import type { Unit } from '../installation/model.ts'
+import { chooseSupervisor } from '../supervisor/choose.ts'
+import type { Route } from '../supervisor/command.ts'
+import { launchOfRunning, notedLaunch } from '../supervisor/script-launch.ts'
+import type { Survey } from '../survey/model.ts'
 import type { Texts } from './launcher.ts'
 import { isObstacle, type Obstacle } from './launcher.ts'
 import { type UnitFiles, unitVariables, type Variables } from './service.ts'

@@ -8,7 +8,7 @@ import { probeInput } from '../../net/remote/input-probe.ts'
 import { packagedScript, runScript } from '../../net/remote/script.ts'
 import { javaMajor } from '../../support/java-version.ts'
 import { versionsOfJars } from '../installation/parse.ts'
-import { readSockets } from '../network/socket-scripts.ts'
+import { readSockets } from './socket-scripts.ts'
 
 /** What the installation will use. */
 export interface HostRequest {

@@ -8,7 +8,6 @@ import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
-import { predatesConfig } from '../preflight/next-start.ts'
 import {
   LOCATE_TIMEOUT_MS,
   type Locatable,
@@ -18,6 +17,7 @@ import {
   whyUnknown,
 } from './locate.ts'
 import type { Survey } from './model.ts'
+import { predatesConfig } from './next-start.ts'
 import { directoryAt, directoryConflicts } from './places.ts'
 import { surveyHost } from './survey.ts'
 

@@ -11,8 +11,8 @@ import { type Member, type Setting, settingsOf } from '../../config/member.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { utf8 } from '../../net/remote/frame.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
-import { systemProperties } from '../survey/flags.ts'
-import type { RemoteFile, Survey } from '../survey/model.ts'
+import { systemProperties } from './flags.ts'
+import type { RemoteFile, Survey } from './model.ts'
 
 export interface NextStart {
   readonly survey: Survey

@@ -1,9 +1,9 @@
 /* Identifies JVM flags by name, and compares the flags of a server with the wanted ones. Pure. */
 
-import { redactJvmFlag } from '../../../config/disclosure.ts'
-import { parseJvmFlags } from '../../../config/jvm-env.ts'
-import { flagName } from '../../../config/launcher/flag-name.ts'
-import { SUSPECT_NAME } from '../../../support/secrets.ts'
+import { redactJvmFlag } from '../../config/disclosure.ts'
+import { parseJvmFlags } from '../../config/jvm-env.ts'
+import { flagName } from '../../config/launcher/flag-name.ts'
+import { SUSPECT_NAME } from '../../support/secrets.ts'
 
 /**
  * The flag for each name, or null if a server must have no flag of that name. A name is a flag without its value, as in

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { containerStateOf, ownerOf } from '../../../src/ensemble/supervisor/container.ts'
-import { dependentsCommand } from '../../../src/ensemble/supervisor/dependents.ts'
-import { stalePidFile } from '../../../src/ensemble/supervisor/pid-file.ts'
-import { hasStopped } from '../../../src/ensemble/supervisor/stopped.ts'
-import { unitObstacle } from '../../../src/ensemble/supervisor/systemd.ts'
-import { unitStateOf } from '../../../src/ensemble/supervisor/unit-state.ts'
+import { containerStateOf, ownerOf } from '../../../src/hosts/supervisor/container.ts'
+import { dependentsCommand } from '../../../src/hosts/supervisor/dependents.ts'
+import { stalePidFile } from '../../../src/hosts/supervisor/pid-file.ts'
+import { hasStopped } from '../../../src/hosts/supervisor/stopped.ts'
+import { unitObstacle } from '../../../src/hosts/supervisor/systemd.ts'
+import { unitStateOf } from '../../../src/hosts/supervisor/unit-state.ts'
 
 test.each([
   ['a server that answers', true, 'absent', false, 'no'],

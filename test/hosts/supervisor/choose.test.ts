@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { chooseSupervisor, whyUnseen } from '../../../src/ensemble/supervisor/choose.ts'
+import { chooseSupervisor, whyUnseen } from '../../../src/hosts/supervisor/choose.ts'
 
 const launcher = { kind: 'zookeeper', path: '/opt/zookeeper/bin/zkServer.sh', origin: 'process' }
 const unit = (name, fields = {}) => ({ name, activeState: 'inactive', isEnabled: false, hasServer: false, ...fields })

@@ -4,12 +4,12 @@
  */
 
 import { posix } from 'node:path'
-import type { Route } from '../../../ensemble/supervisor/command.ts'
-import { askHost } from '../../../ensemble/supervisor/host.ts'
-import { withEnvironment } from '../../../ensemble/survey/flags.ts'
-import type { Survey } from '../../../ensemble/survey/model.ts'
-import { packagedScript } from '../../../net/remote/script.ts'
-import { call } from '../../../support/shell-words.ts'
+import { packagedScript } from '../../net/remote/script.ts'
+import { call } from '../../support/shell-words.ts'
+import type { Route } from '../supervisor/command.ts'
+import { askHost } from '../supervisor/host.ts'
+import { withEnvironment } from '../survey/flags.ts'
+import type { Survey } from '../survey/model.ts'
 import type { Caller } from './caller.ts'
 import type { JavaCommand, Texts } from './launcher.ts'
 import { expandedCommand, type Variables } from './service.ts'

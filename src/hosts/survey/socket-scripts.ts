@@ -7,8 +7,8 @@
  */
 
 import { normalizeHost } from '../../config/ensemble.ts'
+import type { Sections } from '../../net/remote/frame.ts'
 import type { HostPort } from '../../support/host-port.ts'
-import type { Sections } from './script.ts'
 
 export interface Socket {
   readonly local: HostPort
