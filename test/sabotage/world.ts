@@ -56,16 +56,17 @@ export interface Layout {
 
 export type World = Awaited<ReturnType<typeof startWorld>>
 
-export async function startWorld() {
+/** A test that needs less can ask for fewer hosts, and for a bystander without servers. */
+export async function startWorld({ hostIds = IDS, bystanderIds = [1, 2, 3] } = {}) {
   const network = await startNetwork()
   const operator = await network.start('operator', { mounts: { '/opt/sabotage': join(ROOT, 'test/sabotage') } })
   const hosts: Host[] = []
-  for (const id of IDS)
+  for (const id of hostIds)
     hosts.push(await network.start(`zk${id}`, { zkops: PACKAGE, mounts: { '/opt/logging': LOGGING } }))
-  await shareSshConnections({ operator, ids: IDS })
+  await shareSshConnections({ operator, ids: hostIds })
   const client = await startClient(network)
   const host = (id: number): Host => hosts[id - 1]!
-  const bystander = await startBystander(network, [1, 2, 3])
+  const bystander = await startBystander(network, bystanderIds)
   let current: { readonly layout: Layout; readonly route: RouteName }
   const terminal = (): Host => (current.route === 'member' ? host(1) : operator)
   const zkops = (args: string, env: Record<string, string> = {}): Promise<CliResult> => {
@@ -96,7 +97,7 @@ export async function startWorld() {
       const emptyWork = `rm -rf work && mkdir work && umask 077 && echo ${PASSWORD} >work/super.password`
       await terminal().must(emptyWork, { user: 'admin' })
       if (route === 'inventory') await operator.write('work/zkops.yaml', inventoryOf(layout), 'admin')
-      await placeInventory(operator, route, bystander, 'work')
+      if (bystanderIds.length > 0) await placeInventory(operator, route, bystander, 'work')
       for (const id of ids) await install(host(id), id, zooCfg(ids, layout))
       if (ids.length === 0) return
       await serving(ids.map(host))

@@ -7,7 +7,7 @@ const isRoot = process.env.CI !== undefined || process.getuid?.() === 0
 const missing = [
   ...(isRoot ? [] : ['root']),
   ...(ownControlGroup() === undefined ? ['a writable cgroup2 mount, for systemd'] : []),
-  ...['ip', 'nft', 'sshd', 'sudo', 'apt-get', 'cron', 'faketime', 'systemctl', 'dbus-daemon'].filter(
+  ...['ip', 'nft', 'sshd', 'sudo', 'apt-get', 'cron', 'faketime', 'gcc', 'systemctl', 'dbus-daemon'].filter(
     (program) => !shouldTestWith(program),
   ),
 ]

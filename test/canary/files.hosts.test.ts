@@ -1,0 +1,47 @@
+/* Root runs each offline command with paths in a directory that belongs to the server's user. No server is needed. */
+import { rmSync } from 'node:fs'
+import { afterAll, beforeAll, test } from 'vitest'
+import { quoted } from '../../src/support/shell-words.ts'
+import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import type { Host } from '../helpers/hosts/host.ts'
+import { type Network, startNetwork } from '../helpers/hosts/network.ts'
+import { describeOnHosts } from '../helpers/hosts/suite.ts'
+import { sampled } from '../helpers/runner/sample.ts'
+import { FILE_JOBS } from '../sabotage/file-jobs.ts'
+import { installStepLibrary } from './steps.ts'
+import { canaryJudge, sweep } from './sweep.ts'
+
+const WORK = '/srv/zookeeper'
+const PREPARED = '/root/prepared'
+
+const zkops = (args: string): string => `cd ${WORK} && exec zkops ${args.split(' ').map(quoted).join(' ')}`
+const restore = (source: string): string => `rm -rf ${WORK} /root/.local && cp -a ${source} ${WORK}`
+
+describeOnHosts('links in the paths of offline commands', () => {
+  const judge = canaryJudge('offline commands')
+  let examples: string
+  let network: Network
+  let host: Host
+  beforeAll(async () => {
+    examples = createExampleDirectory()
+    resetExampleDirectory(examples)
+    network = await startNetwork()
+    host = await network.start('operator', { mounts: { '/opt/examples': examples } })
+    await host.must('mount -t tmpfs -o mode=755 tmpfs /srv')
+    await installStepLibrary(host)
+  })
+  afterAll(async () => {
+    await network?.[Symbol.asyncDispose]()
+    rmSync(examples, { recursive: true })
+  })
+
+  test.for(sampled(FILE_JOBS, 3))('$args', async ({ args, after }) => {
+    // Root would refuse the inventory of another user.
+    await host.must(`${restore('/opt/examples')} && rm ${WORK}/zkops.yaml && chown -R zookeeper: ${WORK}`)
+    if (after !== undefined) await host.must(zkops(after))
+    await host.must(`chown -R zookeeper: ${WORK} && rm -rf ${PREPARED} && cp -a ${WORK} ${PREPARED}`)
+    const reset = () => host.must(restore(PREPARED))
+    await sweep({ name: args, host, reset, run: () => host.run(zkops(args)), maxCases: FULL ? undefined : 3 }, judge)
+  })
+})
