@@ -9,6 +9,7 @@ import { temporaryNameNotes, withArchivePaths } from '../support/extracted-archi
 import type { Finding, Severity } from '../support/finding.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { noProgress, type Progress, type TaskContext } from '../support/progress.ts'
+import { selectorOf } from '../support/selector.ts'
 import { setCommandSignal, shutDown } from '../support/shutdown.ts'
 import type { ParsedTime } from '../support/time.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
@@ -17,7 +18,7 @@ import type { InputNeed } from '../target/default-input.ts'
 import { Resolver } from '../target/resolver.ts'
 import { accessHint } from './access-hint.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
-import { type SelectingFlags, targetFlagsOf, withDefaultInput } from './default-input.ts'
+import { type SelectingFlags, withDefaultInput } from './default-input.ts'
 import { describeError } from './error-text.ts'
 import { ExitCode } from './exit-codes.ts'
 import { type InputFlags, inputOf } from './flags/input.ts'
@@ -275,7 +276,7 @@ export abstract class ZkopsCommand extends Command {
   /** Says that the result covers one member, if the command has chosen it. `flags` include the default input. */
   protected async noteOtherMembers(typedFlags: SelectingFlags, flags: SelectingFlags): Promise<void> {
     if (typedFlags.member !== undefined || typeof flags.member !== 'number') return
-    const { servers } = await this.targets.hosts(targetFlagsOf(flags))
+    const { servers } = await this.targets.hosts(selectorOf(flags))
     this.noteCoverage(otherMembersText(flags.member, servers, { command: this.id ?? '', argv: this.argv }))
   }
 

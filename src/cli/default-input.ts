@@ -2,30 +2,16 @@
 
 import { ZkopsError } from '../support/errors.ts'
 import { THIS_HOST } from '../support/host-address.ts'
+import { type Selector, selectorOf } from '../support/selector.ts'
 import type { DefaultInput, InputNeed } from '../target/default-input.ts'
 import type { Resolver } from '../target/resolver.ts'
 import { withTargetVariables } from '../target/select.ts'
 
-/** The flags that select the ensemble of an offline command. */
-export interface TargetFlags {
-  readonly ensemble?: string | undefined
-  readonly inventory?: string | undefined
-  readonly connect?: string | undefined
-  readonly sudo?: boolean | undefined
-}
-
-export interface SelectingFlags extends TargetFlags {
+export interface SelectingFlags extends Selector {
   readonly member?: number | readonly number[] | undefined
   readonly config?: string | undefined
   readonly 'log-dir'?: string | readonly string[] | undefined
 }
-
-export const targetFlagsOf = ({ ensemble, inventory, connect, sudo }: TargetFlags): TargetFlags => ({
-  ensemble,
-  inventory,
-  connect,
-  sudo,
-})
 
 /** Adds the flags of the default input, unless the command line names an input. Throws like `findDefaultInput`. */
 export async function withDefaultInput<Flags extends SelectingFlags>(
@@ -36,12 +22,12 @@ export async function withDefaultInput<Flags extends SelectingFlags>(
 ): Promise<Flags> {
   if ([flags.member, flags.config, flags['log-dir'], ...paths].some((value) => value !== undefined)) return flags
   const { findDefaultInput } = await import('../target/default-input.ts')
-  return { ...flags, ...(await findDefaultInput(targetFlagsOf(flags), need, targets)) }
+  return { ...flags, ...(await findDefaultInput(selectorOf(flags), need, targets)) }
 }
 
 /** The default input of a reader, in the form that `openInput` takes. */
-export function defaultSource(flags: TargetFlags, targets: Resolver) {
-  const selector = targetFlagsOf(flags)
+export function defaultSource(flags: Selector, targets: Resolver) {
+  const selector = selectorOf(flags)
   const files = async () => {
     const { findDefaultInput } = await import('../target/default-input.ts')
     const input = await findDefaultInput(selector, { inPlace: true, members: 'first' }, targets)
@@ -52,7 +38,7 @@ export function defaultSource(flags: TargetFlags, targets: Resolver) {
 
 /** The ensemble whose chroot and `backup` settings apply to a tree, in the form that `openInput` takes. */
 export function treeEnsemble(options: Parameters<Resolver['listed']>[0], targets: Resolver) {
-  const selector = targetFlagsOf(options)
+  const selector = selectorOf(options)
   const files = async () => {
     const { findTargetInput } = await import('../target/default-input.ts')
     return filesOf({ ...selector, ...(await findTargetInput(options, targets)) }, targets)

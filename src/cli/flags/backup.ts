@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { selectorOf } from '../../support/selector.ts'
 import type { Resolver } from '../../target/resolver.ts'
-import { targetFlagsOf } from '../default-input.ts'
 import { fileFlag, inGroup, textFlag } from './common.ts'
 import type { InputFlags } from './input.ts'
 
@@ -36,6 +36,6 @@ type RepositoryFlags = Pick<
 export async function repositoryOptions(flags: RepositoryFlags, targets: Resolver) {
   const { repo, identity, recipient, ensemble, inventory } = flags
   const usesInventory = ensemble !== undefined || inventory !== undefined || repo === undefined
-  const listed = usesInventory ? await targets.listedBackup(targetFlagsOf(flags)) : undefined
+  const listed = usesInventory ? await targets.listedBackup(selectorOf(flags)) : undefined
   return { repo, endpoint: flags['s3-endpoint'], identity, recipients: recipient, listed }
 }

@@ -5,8 +5,9 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import { isHostAddress } from '../../support/host-address.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
+import { type Selector, selectorOf } from '../../support/selector.ts'
 import type { Resolver } from '../../target/resolver.ts'
-import { defaultSource, type TargetFlags, targetFlagsOf } from '../default-input.ts'
+import { defaultSource } from '../default-input.ts'
 import { configFlag, directoryFlag, REPEATABLE } from './common.ts'
 
 /** Optional, because the configuration file can specify the directory instead. */
@@ -82,7 +83,7 @@ export const MEMBER = {
   member: Flags.integer(MEMBER_ID),
 }
 
-export interface MemberFlags extends TargetFlags {
+export interface MemberFlags extends Selector {
   readonly member?: number | readonly number[] | undefined
 }
 
@@ -91,7 +92,7 @@ export function membersOf(flags: MemberFlags, targets: Resolver) {
   const { member, ensemble, inventory, connect } = flags
   const usesInventory = [member, ensemble, inventory].some((flag) => flag !== undefined)
   if (!usesInventory && !isHostAddress(connect)) return undefined
-  return { target: targets.lazy(targetFlagsOf(flags)), ids: member === undefined ? undefined : [member].flat() }
+  return { target: targets.lazy(selectorOf(flags)), ids: member === undefined ? undefined : [member].flat() }
 }
 
 export interface InputFlags extends MemberFlags {

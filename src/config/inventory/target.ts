@@ -6,12 +6,14 @@
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
+import type { Selector } from '../../support/selector.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { Address } from './connect.ts'
 import { type CredentialOptions, type Credentials, credentialFlags } from './credentials.ts'
 import type { InventoryBackup, InventoryEnsemble, InventoryServer, RawEnsemble, Via } from './inventory.ts'
 import type { Scope } from './scope.ts'
 
+export { type Selector, selectorOf } from '../../support/selector.ts'
 export type { Environment, TargetAuth } from './credentials.ts'
 
 export type TargetServer = InventoryServer
@@ -100,18 +102,6 @@ export function asLazy(live: FoundTarget): LazyTarget {
 export class NoTargetError extends ZkopsError {}
 
 export const isNoTarget = (error: unknown): boolean => error instanceof NoTargetError
-
-/** The flags that select an ensemble whose members can be reached. */
-export interface Selector {
-  readonly inventory?: string | undefined
-  readonly ensemble?: string | undefined
-  readonly connect?: string | undefined
-  readonly sudo?: boolean | undefined
-}
-
-export function selectorOf({ inventory, ensemble, connect, sudo }: Selector): Selector {
-  return { inventory, ensemble, connect, sudo }
-}
 
 /** Whether a flag selects the target, so that no default applies. */
 export const hasTargetFlag = ({ inventory, ensemble, connect, config }: LiveOptions): boolean =>
