@@ -99,10 +99,7 @@ export default class ConfigGenerate extends ChangeCommand {
     }
     const planInstalled = async (resolvedOptions: GenerateOptions) => {
       const installer = await import('../../operations/install/generate.ts')
-      return installer.planInstalled(
-        resolvedOptions,
-        (await installOptions({ ...flags, inventory, ensemble }, this.targets, this.context))!,
-      )
+      return installer.planInstalled(resolvedOptions, (await installOptions(flags, this.targets, this.context))!)
     }
     const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(
       options,
@@ -119,13 +116,14 @@ export default class ConfigGenerate extends ChangeCommand {
     return flags.explain ? { ...result, next, members, evidence } : { ...result, next }
   }
 
-  /** Without --server, the members are those of the target. An installation gets the same ensemble by its name. */
+  /** Without --server, the members are those of the target. */
   private async memberSource(
     flags: FlagValues<typeof ConfigGenerate.flags>,
   ): Promise<Pick<GenerateOptions, 'inventory' | 'ensemble' | 'found'>> {
     const { server, inventory, ensemble, connect, sudo, install } = flags
-    if (server !== undefined || (inventory !== undefined && connect === undefined && !install))
+    if (server !== undefined || (inventory !== undefined && connect === undefined && !install)) {
       return { inventory, ensemble }
+    }
     const selector = { inventory, ensemble, connect, sudo }
     const target = connect === undefined ? await this.targets.listed(selector) : await this.targets.base(selector)
     if (target?.source.kind === 'host') return { found: target }

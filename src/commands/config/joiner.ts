@@ -4,7 +4,7 @@ import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { configFlag, directoryFlag, zookeeperRelease } from '../../cli/flags/common.ts'
 import { type LiveFlags, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
-import { type FoundTarget, hasTargetFlag } from '../../config/inventory/target.ts'
+import { type FoundTarget, hasTargetFlag, type Target, targetFlags } from '../../config/inventory/target.ts'
 import { planJoiner } from '../../operations/config/joiner/joiner.ts'
 import { fmtText } from '../../render/config/fmt.ts'
 import { stepsText } from '../../render/config/steps.ts'
@@ -97,16 +97,19 @@ export default class ConfigJoiner extends ChangeCommand {
     flags: LiveFlags & { readonly from: string | undefined },
   ): Promise<FoundTarget | undefined> {
     if (flags.from !== undefined) return runningOptions(flags) && this.target(flags)
-    const target = await this.targets.hostsIfAny(liveOptions(flags))
-    if (target === undefined) {
+    if ((await this.targets.hostsIfAny(liveOptions(flags))) === undefined) {
       throw new ZkopsError('usage', 'no zkops.yaml was found, and no existing member was given', {
         hint: "Pass --from with a member's zoo.cfg, or --connect, --ensemble or --inventory.",
       })
     }
-    // The printed commands name an inventory that was found, because they may be run in another directory.
-    const { source } = target
-    const isFoundInventory =
-      source.kind === 'inventory' && !hasTargetFlag(flags) && basename(source.file) === 'zkops.yaml'
-    return this.target(isFoundInventory ? { ...flags, inventory: source.file } : flags)
+    const live = await this.target(flags)
+    return hasTargetFlag(flags) ? live : { ...live, target: withInventoryFlag(live.target) }
   }
+}
+
+/** The printed commands name an inventory that was found, because they may be run in another directory. */
+function withInventoryFlag(target: Target): Target {
+  const { source, given, selector } = target
+  if (source.kind !== 'inventory' || basename(source.file) !== 'zkops.yaml') return target
+  return { ...target, flags: targetFlags({ ...given, ...selector, inventory: source.file }) }
 }
