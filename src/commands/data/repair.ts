@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
-import { textFlag } from '../../cli/flags/common.ts'
+import { type FlagValues, textFlag } from '../../cli/flags/common.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags, swallowedPath } from '../../cli/flags/doctor.ts'
 import { HOLD } from '../../cli/flags/hold.ts'
 import { LOGIN, liveContext, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
@@ -46,23 +46,7 @@ export default class DataRepair extends ChangeCommand {
       members: savesTree ? 'none' : 'only',
     })
     const context = { ...liveContext(this.signal), ...this.context }
-    const hold = flags.hold === true
-
-    // This is deferred, because the remedy data.save-tree selects its target through `save` instead.
-    const subject: RepairRequest['subject'] = async () => {
-      const member = await memberRequest(flags, [args.directory, flags.config, flags['log-dir']], this.targets, {
-        ...RUNNING,
-        ...LOGIN,
-      })
-      // A member's directory is found on its host later, so none is required here.
-      const directory = member === undefined ? args.directory : ''
-      const options = { ...doctorOptions(directory, flags), ...this.context }
-      if (member !== undefined) {
-        return { member: { ...member, ...this.context, hold }, input: this.input(flags), options }
-      }
-      const live = runningOptions(flags) === undefined ? undefined : await this.target({ ...flags, config: undefined })
-      return { path: flags.config ?? args.directory, live, options }
-    }
+    const subject = savesTree ? undefined : await this.subjectOf(args.directory, flags)
     const request: RepairRequest = {
       choice: { plan: flags.plan, remedy: flags.remedy, acceptLoss: flags['accept-loss'] },
       save: () => ({
@@ -75,16 +59,27 @@ export default class DataRepair extends ChangeCommand {
       prompt: context.prompt,
     }
 
-    const repairSubject = savesTree ? undefined : await subject()
-    if (repairSubject === undefined || !('member' in repairSubject)) {
-      return this.changeFiles(await chooseRepair(request), flags)
-    }
+    if (subject === undefined || !('member' in subject)) return this.changeFiles(await chooseRepair(request), flags)
 
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
     const dialog = this.podDialog(flags)
-    return changeOnPods('data repair', repairSubject.member, dialog, (use) => chooseRepair(request).then(use))
+    return changeOnPods('data repair', subject.member, dialog, (use) => chooseRepair(request).then(use))
+  }
+
+  private async subjectOf(path: string | undefined, flags: RepairFlags): Promise<RepairRequest['subject']> {
+    const paths = [path, flags.config, flags['log-dir']]
+    const member = await memberRequest(flags, paths, this.targets, { ...RUNNING, ...LOGIN })
+    // A member's directory is found on its host later, so none is required here.
+    const options = { ...doctorOptions(member === undefined ? path : '', flags), ...this.context }
+    if (member !== undefined) {
+      return { member: { ...member, ...this.context, hold: flags.hold === true }, input: this.input(flags), options }
+    }
+    const live = runningOptions(flags) === undefined ? undefined : await this.target({ ...flags, config: undefined })
+    return { path: flags.config ?? path, live, options }
   }
 }
+
+type RepairFlags = FlagValues<typeof DataRepair.flags>
 
 /** Unless a flag names the ensemble, the zoo.cfg of the local server at `path` lists the members whose trees are saved. */
 function savedEnsemble(options: LiveOptions, path: string | undefined): LiveOptions {

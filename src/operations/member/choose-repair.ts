@@ -20,8 +20,8 @@ export interface RepairRequest {
   readonly choice: Choice
   /** The server whose tree the remedy data.save-tree saves. */
   readonly save: () => SaveOptions
-  /** The files to repair. It is not called for data.save-tree, which needs none. */
-  readonly subject: () => Promise<MemberSubject | LocalSubject>
+  /** The files to repair. Undefined for data.save-tree, which needs none. */
+  readonly subject: MemberSubject | LocalSubject | undefined
   readonly prompt: SaveOptions['prompt']
 }
 
@@ -41,8 +41,8 @@ interface LocalSubject {
 
 /** Throws `usage`, `input.*`, `refused.*` and `server.*`. */
 export async function chooseRepair(request: RepairRequest): Promise<JobChange> {
-  if (request.choice.remedy === 'data.save-tree') return saveTree(request)
-  const subject = await request.subject()
+  const { subject } = request
+  if (subject === undefined) return saveTree(request)
   return 'member' in subject ? repairMember(subject, request) : repairLocal(subject, request)
 }
 
