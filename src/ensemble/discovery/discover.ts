@@ -13,7 +13,7 @@ import { commandSignal, onShutdown } from '../../support/shutdown.ts'
 import { baseOfDiscovery } from './inventory.ts'
 import { noServerError } from './members.ts'
 import type { Discovery, Search } from './model.ts'
-import { askThisHost, describeLocal, discoverFromThisHost, sshAddressOf, type ThisHost } from './this-host.ts'
+import { askThisHost, describeLocal, discoverFromThisHost, type ThisHost, widerAddressOf } from './this-host.ts'
 
 type Options = Pick<LiveOptions, 'sudo' | 'timeoutMs'> & { readonly isThorough?: boolean }
 
@@ -50,7 +50,7 @@ export async function selectThisHost(options: Options, address: HostAddress = LO
       description: describeLocal({ server, report, ambiguity }),
       isImplicit: true,
       lacksRoot: !report.isRoot,
-      widerAddress: sshAddressOf(server),
+      widerAddress: widerAddressOf({ server, report }, address),
     })
   }
   return { server, report, ambiguity }

@@ -2,13 +2,13 @@
 
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { NO_DEFAULTS, serversOf } from '../../config/inventory/from-config.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { addressesOf } from '../../net/lookup.ts'
-import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
-import { unbracketed } from '../../support/host-port.ts'
+import type { HostAddress } from '../../support/host-address.ts'
 import { ownNames } from '../../support/own-names.ts'
-import { isPlainHost } from '../network/script.ts'
+import { addressForAllHosts } from '../all-hosts.ts'
 import { type Choice, candidatesIn, chooseServer, configOf, unreadError } from './choose.ts'
 import { confirmPeer } from './confirm-peer.ts'
 import { localDownUnits } from './down-units.ts'
@@ -77,12 +77,14 @@ function hiddenFromUser({ server, report }: Sighted): readonly string[] {
 }
 
 /** An address of the ensemble, if its members are on several hosts. */
-export function sshAddressOf({ settings }: FoundServer): string | undefined {
-  const hosts = [...(settings?.ensemble.servers.values() ?? [])].map(({ addresses }) => addresses[0]?.host ?? '')
-  const host = hosts.find((name) => hostKind(name) === 'other' && isPlainHost(name))
-  return host === undefined || new Set(hosts).size === 1
-    ? undefined
-    : hostAddressText({ scheme: 'ssh', host: unbracketed(host) })
+export function widerAddressOf(sighted: Sighted, address: HostAddress): string | undefined {
+  const { settings } = sighted.server
+  const servers = settings === undefined ? [] : serversOf(settings.ensemble, NO_DEFAULTS)
+  if (new Set(servers.map(({ host }) => host)).size < 2) return undefined
+  const ownId = memberIdOf(sighted)
+  const ownServer = servers.find(({ id }) => id === ownId)
+  const peers = servers.filter(({ host }) => host !== ownServer?.host)
+  return addressForAllHosts(ownServer, peers, configOf(address))
 }
 
 /** Lists the members from the local server's configuration, without a login to any peer. Throws `input.*`. */
