@@ -6,9 +6,9 @@ import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { targetFlags } from '../../config/inventory/target.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
-import { type DiffResult, diffConfigs, diffRunning } from '../../operations/config/diff.ts'
+import { type DiffLiveOptions, type DiffResult, diffConfigs, diffRunning } from '../../operations/config/diff.ts'
 import { diffText } from '../../render/config/diff.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { ignoreKinds, ZkopsError } from '../../support/errors.ts'
 import { isHostAddress } from '../../support/host-address.ts'
 
 export default class ConfigDiff extends ZkopsCommand {
@@ -31,7 +31,7 @@ export default class ConfigDiff extends ZkopsCommand {
   static override flags = {
     zookeeper: zookeeperRelease({ summary: 'ZooKeeper release or release line (default: 3.9).' }),
     live: Flags.string({
-      summary: 'Running member to compare with: host:port, or its id in --ensemble, --connect or the file.',
+      summary: 'Running member to compare with: host:port, or its id in --ensemble, --connect, zkops.yaml or the file.',
       helpValue: '<member>',
     }),
     ...RUNNING,
@@ -52,7 +52,7 @@ export default class ConfigDiff extends ZkopsCommand {
     return this.present(result, diffText)
   }
 
-  private compare(a: string, b: string | undefined, flags: CompareFlags): DiffResult | Promise<DiffResult> {
+  private async compare(a: string, b: string | undefined, flags: CompareFlags): Promise<DiffResult> {
     const { live: member, zookeeper, timeout: timeoutMs } = flags
     const hasBothOrNeither = (member === undefined) === (b === undefined)
     if (hasBothOrNeither) {
@@ -66,7 +66,15 @@ export default class ConfigDiff extends ZkopsCommand {
     const selected = runningOptions(flags)
     const atAddress = { ...selected, ensemble: undefined, inventory: undefined, connect: member, timeoutMs }
     const options = /^\d+$/.test(member) ? selected : atAddress
-    return diffRunning({ a, member, zookeeper, target: options && this.targets.lazy(options), timeoutMs }, this.signal)
+    const listed = options === undefined ? await this.listed(timeoutMs) : undefined
+    const target = options && this.targets.lazy(options)
+    return diffRunning({ a, member, zookeeper, target, listed, timeoutMs }, this.signal)
+  }
+
+  /** The default ensemble of an inventory that was found. An unusable inventory leaves the servers of the file. */
+  private async listed(timeoutMs: number | undefined): Promise<DiffLiveOptions['listed']> {
+    const base = await this.targets.listed({}).catch(ignoreKinds('usage', 'input', 'refused'))
+    return base && { servers: base.servers, target: this.targets.lazy({ timeoutMs }) }
   }
 }
 

@@ -8,6 +8,7 @@ import {
   readMember,
   requireSettings,
 } from '../../config/files/read-member.ts'
+import type { LazyTarget, TargetServer } from '../../config/inventory/target.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import type { Release } from '../../config/release.ts'
 import { releaseFor } from './lint.ts'
@@ -66,14 +67,18 @@ export interface DiffLiveOptions extends LiveQuery {
   readonly a: string
   /** An id, or `host:port`. */
   readonly member: string
+  /** An ensemble that no flag has selected, so the file may belong to another. */
+  readonly listed?: { readonly servers: readonly TargetServer[]; readonly target: LazyTarget } | undefined
   readonly zookeeper?: string | undefined
 }
 
 /** Throws `input.*`, `usage.*`, `server.*`. */
 export async function diffRunning(options: DiffLiveOptions, signal: AbortSignal): Promise<DiffResult> {
-  const { a, member: wanted, zookeeper } = options
+  const { a, member: wanted, zookeeper, listed } = options
   const release = releaseFor(assumeRelease(zookeeper).zookeeper)
   const { member } = readMember(a)
-  const { diffLive } = await import('./live.ts')
-  return diffResult(release, [{ a: member.file, ...(await diffLive(member, wanted, options, release, signal)) }])
+  const { diffLive, listsMember } = await import('./live.ts')
+  const usesListed = listed !== undefined && listsMember(listed.servers, member, Number(wanted))
+  const query = usesListed ? { ...options, target: listed.target } : options
+  return diffResult(release, [{ a: member.file, ...(await diffLive(member, wanted, query, release, signal)) }])
 }

@@ -3,6 +3,7 @@
 import type { Difference } from '../../config/compare.ts'
 import { compareRunning } from '../../config/compare-running.ts'
 import { baseOfConfig } from '../../config/inventory/from-config.ts'
+import type { TargetServer } from '../../config/inventory/target.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { type FoundTarget, type LazyTarget, targetAt } from '../../ensemble/inventory/target.ts'
@@ -104,6 +105,15 @@ function differencesOf(
   // A membership without the observers is not compared, because they would appear to be missing.
   const membership = running.votersOnly ? null : running.membership
   return compareRunning(member, { ...server, membership }, release)
+}
+
+/** Whether `servers` have this id, and the file does not list it at another address, as that of another ensemble would. */
+export function listsMember(servers: readonly TargetServer[], { ensemble }: Member, id: number): boolean {
+  const server = servers.find((candidate) => candidate.id === id)
+  if (server === undefined) return false
+  const addresses = ensemble.servers.get(BigInt(id))?.addresses
+  if (addresses === undefined) return true
+  return addresses.some(({ host, quorumPort }) => host === server.host && quorumPort === server.ports.quorum)
 }
 
 /** Compares a file with the member of `query` that has this id or `host:port`. Throws `usage`, `server.*`. */
