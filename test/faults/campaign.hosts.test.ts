@@ -1,6 +1,5 @@
 import { test } from 'vitest'
-import { FULL } from '../helpers/fixtures/fixtures.ts'
-import { describeOnHosts } from '../helpers/hosts/suite.ts'
+import { describeInFull } from '../helpers/hosts/suite.ts'
 import { planOf } from './plan.ts'
 import { runCampaign } from './run.ts'
 
@@ -10,19 +9,13 @@ const SEEDS = [
   [6, 2, "an addition while a follower's firewall blocks the joiner"],
 ] as const
 
-describeOnHosts('the fault campaign', () => {
+// Outside the full tier, paths.hosts.test.ts blocks ports before a roll, and roll-live.server.test.ts rolls under load.
+describeInFull('the fault campaign', () => {
   // A run mostly waits for timeouts, so both run at once.
-  test.concurrent.for(FULL ? SEEDS : SEEDS.slice(0, 1))(
+  test.concurrent.for(SEEDS)(
     'seed %i loses no write and finds no false claim (%i episodes): %s',
-    async ([seed, length], { expect }) => {
-      const plan = planOf(seed)
-      const episodes = plan.episodes.slice(0, FULL ? undefined : length)
-      const { violation, counts, transcript } = await runCampaign({
-        ...plan,
-        episodes,
-        zookeeper: '3.9',
-        quorumTls: FULL && plan.quorumTls,
-      })
+    async ([seed], { expect }) => {
+      const { violation, counts, transcript } = await runCampaign({ ...planOf(seed), zookeeper: '3.9' })
       expect(violation, transcript.split('== log of server')[0]).toBeNull()
       expect(counts.refused).toBeGreaterThan(0)
       expect(counts.done).toBeGreaterThan(0)

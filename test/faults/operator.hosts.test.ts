@@ -95,7 +95,8 @@ describeOnHosts('an operator who does as told', () => {
     expect([outcome, detail], transcript).toEqual(['recovered', ''])
   })
 
-  test.each(FULL ? HARMFUL : HARMFUL.slice(0, 1))('is harmed by the advice to %s', async (_, plan, planted) => {
+  // These test the oracle, not zkops.
+  test.runIf(FULL).each(HARMFUL)('is harmed by the advice to %s', async (_, plan, planted) => {
     const { outcome, transcript } = await runOperator(plan, { planted })
     expect(outcome, transcript).toBe('harm')
   })

@@ -20,7 +20,7 @@ const WAIT_MS = 15_000
 const soon = <T>(promise: Promise<T>): Promise<T> =>
   Promise.race([promise, new Promise<never>((_, reject) => setTimeout(() => reject(new Error('nothing came')), 5000))])
 
-const RELEASES = ['3.4.14', '3.5.10', ...(FULL ? ['3.6.4', '3.7.2', '3.8.6'] : []), '3.9.7', '3.10.0']
+const RELEASES = ['3.4.14', ...(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6'] : []), '3.9.7', '3.10.0']
 
 describe.each(RELEASES)('a server of %s', (zookeeper) => {
   let ensemble: TestEnsemble

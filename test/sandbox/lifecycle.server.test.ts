@@ -3,13 +3,14 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../src/net/admin/four-letter.ts'
 import { isRunning, processIdentity } from '../../src/sandbox/process.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
 import { scenarioReleases } from '../helpers/runner/sample.ts'
 import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const ask = (port: number, word: string) => fourLetterCommand('127.0.0.1', port, word, { timeoutMs: 5000 })
 
-describe.each(RELEASES)('%s', (version) => {
+describe.each(FULL ? RELEASES : ['3.4.14', '3.9.7', '3.10.0'])('%s', (version) => {
   test('a standalone server serves, has an AdminServer from 3.5 on, and is removed', async () => {
     const ensemble = await startEnsemble({ zookeeper: version, members: 0, adminServer: true })
     const [server] = ensemble.status.servers

@@ -15,9 +15,8 @@ import {
 import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
 import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
-const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
 /** A digest lets the comparison wait until a fuzzy snapshot is caught up with; many points are inside such a range. */
-const POINTS = FULL ? 25 : 2
+const POINTS = 25
 
 /** Without what a restore that starts later cannot know: ids of access lists, and the lists that only history left. */
 function withoutAclIds({ lines }: TreeDump): readonly string[] {
@@ -35,7 +34,8 @@ function withoutAclIds({ lines }: TreeDump): readonly string[] {
     .sort()
 }
 
-test.each(VERSIONS)(
+// Outside the full tier, live.server.test.ts restores the snapshots and logs of the same workload.
+test.runIf(FULL).each(RELEASES)(
   'restores of %s under load match the classes of that release, from every fuzzy snapshot',
   async (version) => {
     const properties = {
@@ -52,7 +52,7 @@ test.each(VERSIONS)(
       jvmFlags: ['-Dzookeeper.forceSync=no'],
     })
     const client = version.startsWith('3.4') ? '3.5.10' : version
-    await runJava(client, 'RandomWorkload', [ensemble.connect, version, '17', '8000', FULL ? '12000' : '5000'])
+    await runJava(client, 'RandomWorkload', [ensemble.connect, version, '17', '8000', '12000'])
     await ensemble.kill()
     const { dataDir, logDir } = ensemble.status.servers[0]!
     const snapshots = join(dataDir, 'version-2')
@@ -82,8 +82,7 @@ test.each(VERSIONS)(
       if (restored.proof.ignored.noNode + restored.proof.ignored.nodeExists > 0) fuzzy.push(from)
     }
 
-    // The gate takes the newest fuzzy snapshots, which were written during the random requests.
-    const cases = [...(FULL ? starts : fuzzy.slice(-3)).map(whole), ...points]
+    const cases = [...starts.map(whole), ...points]
     const theirs = await restoreWithServer(version, cases)
     let ignored = 0
     for (const [i, one] of cases.entries()) {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { javaClient } from '../../helpers/clients/java-client.ts'
 import { removal, znodeCli } from '../../helpers/commands/znode.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startClickHouse } from '../../helpers/programs/clickhouse.ts'
 import { shouldTestWith } from '../../helpers/programs/required.ts'
@@ -13,7 +14,8 @@ const WAIT = { timeout: 180_000, interval: 250 }
 const TABLES = ['undone', 'imported', 'restored', 'accepted'] as const
 const pathOf = (table: string): string => `/clickhouse/tables/${table}`
 
-test.runIf(existsSync('/usr/sbin/clickhouse-server') || shouldTestWith('clickhouse-server'))(
+// Outside the full tier, counters.server.test.ts checks the counters on a real server.
+test.runIf(FULL && (existsSync('/usr/sbin/clickhouse-server') || shouldTestWith('clickhouse-server')))(
   'ClickHouse keeps its inserts after an undo, an import and a restore, but not without the counters',
   { timeout: 900_000 },
   async () => {

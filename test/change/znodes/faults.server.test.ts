@@ -78,7 +78,8 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     },
   )
 
-  test.each(FULL ? COMMANDS : (['rm'] as const))('%s completes across a leader change', async (command) => {
+  // Outside the full tier, the test above covers a lost connection.
+  test.runIf(FULL).each(COMMANDS)('%s completes across a leader change', async (command) => {
     const { args, before, after } = await stage(command)
     const { id } = (await ensemble.observe()).servers.find(({ state }) => state === 'leading')!
     await using proxy = await writeProxy(ports, async (n) => void (n === 2 && (await ensemble.kill(id))))

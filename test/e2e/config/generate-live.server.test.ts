@@ -25,9 +25,7 @@ const all = PROFILES.flatMap((profile, i) =>
   }),
 )
 /** For every seed, a quarter of the cases still has each profile, release and shape. */
-const cases = FULL
-  ? evenlySpaced(all, 11)
-  : all.filter(({ profile, version, voters }) => profile === 'medium' && voters === 3 && version === '3.10.0')
+const cases = evenlySpaced(all, 11)
 
 /** What the members are, the leader first. */
 function modesOf(version: string, voters: number, observers: number): readonly string[] {
@@ -36,7 +34,8 @@ function modesOf(version: string, voters: number, observers: number): readonly s
   return ['leader', ...Array(voters - 1).fill('follower'), ...Array(observers).fill('observer')]
 }
 
-describe.each(cases)('$profile on $version, $voters voters and $observers observers', (one) => {
+// Outside the full tier, generate-reconfig.server.test.ts and install.hosts.test.ts start generated files.
+describe.runIf(FULL).each(cases)('$profile on $version, $voters voters and $observers observers', (one) => {
   const { profile, version, voters, observers } = one
   test('start from the generated files, elect, serve and run the AdminServer', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-generated-'))

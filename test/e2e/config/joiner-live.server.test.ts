@@ -14,7 +14,8 @@ import { startServer, zkCli } from '../../helpers/servers/server.ts'
 const conf = (port: number) => fourLetterCommand('127.0.0.1', port, 'conf', { timeoutMs: 5000 })
 const membersBy = async (port: number) => (await conf(port)).match(/^server\.\d+/gm)
 
-test.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7']))(
+// Outside the full tier, reconfig-live.server.test.ts starts and adds generated joiners.
+test.runIf(FULL).each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0']))(
   'a participant joins a running ensemble of %s and is added to it',
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-joiner-'))

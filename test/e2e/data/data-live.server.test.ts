@@ -119,28 +119,33 @@ test.each([['3.9', '3.9.7'] as const, ...(FULL ? [['3.4', '3.4.14'] as const] : 
   300_000,
 )
 
-test('a damaged member resyncs fully after the command that the doctor prints', async () => {
-  const ensemble = shared
-  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '40'])
-  const { follower, logs } = await damagedFollower(ensemble)
-  const place = [follower.dataDir, '--log-dir', follower.logDir, '--server', '3.9']
-  const doctor = JSON.parse((await zkops(['data', 'doctor', ...place, '--json'])).stdout)
-  expect([doctor.prediction.outcome, doctor.remedies[0].code]).toEqual(['refuses', 'data.resync'])
-  const repair = ['data', 'repair', ...place, '--remedy', 'data.resync', '--execute', '--json']
-  const asked = await zkops(repair)
-  expect(asked.exitCode, asked.stdout).toBe(5)
-  const range = /--confirm (\S+)$/.exec(JSON.parse(asked.stdout).refused.why)![1]!
-  const done = await zkops([...repair, '--accept-loss', '--confirm', range])
-  expect(done.exitCode, done.stdout + done.stderr).toBe(0)
-  expect([readdirSync(logs), readdirSync(join(follower.dataDir, 'version-2'))]).toEqual([[], []])
-  const { servers } = await ensemble.start(follower.id)
-  expect(servers.find(({ id }) => id === follower.id)!.state).toBe('following')
-  const tree = await runJava('3.9.7', 'Workload', [`127.0.0.1:${follower.clientPort}`, '3.9.7', 'tree'])
-  expect(tree.split('\n').filter((line) => line.startsWith('/more')).length).toBeGreaterThan(10)
-  // the member has gone on: what was there must not come back
-  const undo = await zkops(['data', 'undo', follower.dataDir, '--execute', '--json'])
-  expect([undo.exitCode, JSON.parse(undo.stdout).refused.code]).toEqual([5, 'refused.running-server'])
-}, 180_000)
+// Outside the full tier, the test above and member.server.test.ts resync a member.
+test.runIf(FULL)(
+  'a damaged member resyncs fully after the command that the doctor prints',
+  async () => {
+    const ensemble = shared
+    await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '40'])
+    const { follower, logs } = await damagedFollower(ensemble)
+    const place = [follower.dataDir, '--log-dir', follower.logDir, '--server', '3.9']
+    const doctor = JSON.parse((await zkops(['data', 'doctor', ...place, '--json'])).stdout)
+    expect([doctor.prediction.outcome, doctor.remedies[0].code]).toEqual(['refuses', 'data.resync'])
+    const repair = ['data', 'repair', ...place, '--remedy', 'data.resync', '--execute', '--json']
+    const asked = await zkops(repair)
+    expect(asked.exitCode, asked.stdout).toBe(5)
+    const range = /--confirm (\S+)$/.exec(JSON.parse(asked.stdout).refused.why)![1]!
+    const done = await zkops([...repair, '--accept-loss', '--confirm', range])
+    expect(done.exitCode, done.stdout + done.stderr).toBe(0)
+    expect([readdirSync(logs), readdirSync(join(follower.dataDir, 'version-2'))]).toEqual([[], []])
+    const { servers } = await ensemble.start(follower.id)
+    expect(servers.find(({ id }) => id === follower.id)!.state).toBe('following')
+    const tree = await runJava('3.9.7', 'Workload', [`127.0.0.1:${follower.clientPort}`, '3.9.7', 'tree'])
+    expect(tree.split('\n').filter((line) => line.startsWith('/more')).length).toBeGreaterThan(10)
+    // the member has gone on: what was there must not come back
+    const undo = await zkops(['data', 'undo', follower.dataDir, '--execute', '--json'])
+    expect([undo.exitCode, JSON.parse(undo.stdout).refused.code]).toEqual([5, 'refused.running-server'])
+  },
+  180_000,
+)
 
 test.runIf(FULL)(
   'a member with a new, empty log disk is offered its resync, which loses nothing',

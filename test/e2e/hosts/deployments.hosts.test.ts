@@ -4,16 +4,13 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { dataDirOf } from '../../helpers/hosts/deployments/install.ts'
 import type { Deployment } from '../../helpers/hosts/deployments/model.ts'
 import { type DeployedEnsemble, deploySite, type Site } from '../../helpers/hosts/deployments/site.ts'
 import { DEPLOYMENTS, type DeploymentName } from '../../helpers/hosts/deployments/table.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 
-/** This one differs most from what zkops generates. */
-const SAMPLE: readonly DeploymentName[] = ['strimzi']
 /** On a loaded machine, these warnings are true. */
 const LOAD = /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|swap)/
 
@@ -44,8 +41,9 @@ async function quietly(ensemble: Pick<DeployedEnsemble, 'zkops'>, args: string, 
   return result
 }
 
-describeOnHosts('a deployment that zkops did not create', () => {
-  describe.each(FULL ? (Object.keys(DEPLOYMENTS) as DeploymentName[]) : SAMPLE)('%s', (name) => {
+// Outside the full tier, this-host, collect and cron-check run the daily commands on healthy ensembles.
+describeInFull('a deployment that zkops did not create', () => {
+  describe.each(Object.keys(DEPLOYMENTS) as DeploymentName[])('%s', (name) => {
     const deployment: Deployment = DEPLOYMENTS[name]
     let site: Site
     let prod: DeployedEnsemble
@@ -107,7 +105,7 @@ describeOnHosts('a deployment that zkops did not create', () => {
     })
   })
 
-  test.runIf(FULL)('is not healthy if one address of the connect string belongs to another ensemble', async () => {
+  test('is not healthy if one address of the connect string belongs to another ensemble', async () => {
     await using site = await deploySite(DEPLOYMENTS.debian, ['prod', 'staging'])
     for (const hosts of ['zk1,zk2,zk6', 'zk6,zk1,zk2', 'zk1,zk5,zk3']) {
       const { exitCode, stderr } = await site.ensembles[0]!.zkops(`health check --connect ${hosts}`)
@@ -115,7 +113,7 @@ describeOnHosts('a deployment that zkops did not create', () => {
     }
   })
 
-  test.runIf(FULL)('is checked with a zoo.cfg whose own entry is 0.0.0.0, on the member and elsewhere', async () => {
+  test('is checked with a zoo.cfg whose own entry is 0.0.0.0, on the member and elsewhere', async () => {
     const { config } = DEPLOYMENTS.tarball
     await using site = await deploySite({ ...DEPLOYMENTS.tarball, ownHost: '0.0.0.0' })
     const [ensemble] = site.ensembles as [DeployedEnsemble]

@@ -1,6 +1,6 @@
 /*
- * Silence from cron means that clients can connect and that the data survives a restart. An ordinary login runs the packed
- * tarball, and ZooKeeper's Java client is the witness.
+ * Silence from cron means that clients can connect and that the data survives a restart. An ordinary login runs zkops, in
+ * the full tier from the packed tarball, and ZooKeeper's Java client is the witness.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { applyDamage, type DamageName, prepareDamage } from '../../faults/damage.ts'
@@ -33,7 +33,7 @@ const CASES: readonly Case[] = [
   { ...PLAIN, topology: 'one voter', zookeeper: '3.7', reconfig: true },
   { ...PLAIN, zookeeper: '3.8', deletion: 'all snapshots deleted' },
 ]
-const HEALTHY_CHECKS = FULL ? 200 / CASES.length : 3
+const HEALTHY_CHECKS = 200 / CASES.length
 /** On a busy machine, a TLS handshake does take a second. Only the full tier keeps the rules that measure time. */
 const UNTIMED = FULL ? '' : ' --skip slow-answer avg-latency read-latency update-latency fsync-mean'
 const ADMIN = { user: 'admin' }
@@ -49,9 +49,9 @@ async function installJob(operator: Host): Promise<CronLine> {
 }
 
 describeOnHosts('the cron job', () => {
-  let tarball: InstalledPackage
+  let tarball: InstalledPackage | undefined
   beforeAll(async () => {
-    tarball = await installTarball()
+    if (FULL) tarball = await installTarball()
   })
   afterAll(() => tarball?.[Symbol.dispose]())
 
@@ -61,7 +61,7 @@ describeOnHosts('the cron job', () => {
       let testbed: Testbed
       let job: CronLine
       beforeAll(async () => {
-        testbed = await deployLayout(layout, tarball.directory)
+        testbed = await deployLayout(layout, tarball?.directory)
         await prepareDamage(testbed, layout.deletion)
         job = await installJob(testbed.ensemble.operator)
       })
@@ -83,7 +83,8 @@ describeOnHosts('the cron job', () => {
         }
       }
 
-      test(`prints nothing in ${HEALTHY_CHECKS} checks`, async () => {
+      // Outside the full tier, cron-check.hosts.test.ts runs the job on a healthy ensemble.
+      test.runIf(FULL)(`prints nothing in ${HEALTHY_CHECKS} checks`, async () => {
         const printed = [await mail()]
         while (printed.length < HEALTHY_CHECKS) {
           const { stdout, stderr, exitCode } = await testbed.ensemble.operator.run(job.command, {
@@ -95,11 +96,13 @@ describeOnHosts('the cron job', () => {
         expect(printed.filter(Boolean), printed.join('')).toEqual([])
       })
 
-      test('reports an edited dataDir', async () => {
+      // Outside the full tier, evidence.hosts.test.ts finds an edited dataDir.
+      test.runIf(FULL)('reports an edited dataDir', async () => {
         expect(await mailWith('an edited dataDir')).toContain('/srv/moved')
       })
 
-      test('reports a blocked client port', async () => {
+      // Outside the full tier, health/present.server.test.ts covers this fault.
+      test.runIf(FULL)('reports a blocked client port', async () => {
         const port = testbed.ports[0]!
         const name = port === PLAIN_PORT ? 'a plaintext port that rejects connections' : 'a TLS port that drops packets'
         // ZooKeeper 3.4 has no AdminServer, so nothing answers.

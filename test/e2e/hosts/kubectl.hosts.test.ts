@@ -10,22 +10,22 @@ import { parse } from 'yaml'
 import { BIN, run } from '../../helpers/cli/run.ts'
 import { SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
 import { RecordedPage } from '../../helpers/documents/recorded-page.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
 import { startKubelet } from '../../helpers/hosts/kubelet.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { followGuide } from '../../helpers/hosts/pod-guide.ts'
 import { NAME } from '../../helpers/hosts/pods.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
 import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
 
 const INVENTORY = '--inventory members/zkops.yaml'
 
-describeOnHosts('with only kubectl', () => {
-  test('an ensemble is checked, and in the full tier restarted, grown, diagnosed and repaired', {
+// Outside the full tier, contexts and statefulset run on pods, and bastion relays the client ports.
+describeInFull('with only kubectl', () => {
+  test('an ensemble is checked, restarted, grown, diagnosed and repaired', {
     timeout: 1_200_000,
   }, async () => {
     const cwd = scratchDirectory()
@@ -77,7 +77,6 @@ describeOnHosts('with only kubectl', () => {
     expect([found.via, found.servers.map(({ id }) => id)]).toEqual(['exec', [1, 2, 3]])
 
     await until('no relay is left in a pod', () => kubelet.sessions() === 0)
-    if (!FULL) return
 
     const witness = await startWitness(network, [1, 2, 3])
     const before = await podIds()

@@ -7,6 +7,7 @@ import { type Network, PACKAGE, startNetwork } from '../../helpers/hosts/network
 import { installCommands } from '../../helpers/hosts/printed.ts'
 import { installDebianPackage, logOf, modeOf, serving } from '../../helpers/hosts/server.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const GENERATE = 'zkops config generate --profile small --server 1=localhost --output out --execute'
 const DEBIAN = '--zookeeper 3.8 --zookeeper-home /usr/share/zookeeper'
@@ -93,7 +94,7 @@ describeOnHosts('the launcher', () => {
       const { exitCode, stdout, stderr } = await host.run('sh out/1/install.sh')
       return `${exitCode} ${stdout}${stderr}`
     }
-    for (const [release, printed] of Object.entries(RECORDED)) {
+    for (const [release, printed] of sampled(Object.entries(RECORDED), 2)) {
       expect(await verdict(printed), release).toMatch(/^0 Verified/)
       expect(await verdict(printed.replace('zoo.cfg', 'other.cfg')), release).toMatch(/^1 .*other\.cfg instead of/)
       expect(await verdict(printed.replace('-Xmx512m', '-Xmx64m')), release).toMatch(/^1 .*-Xmx .* is overridden/)

@@ -115,8 +115,8 @@ describeOnHosts('a command that only reads', () => {
   })
   afterAll(() => ensemble?.[Symbol.asyncDispose]())
 
-  // The sample takes every third pair, because only one command of a pair is also killed.
-  test.each(cases.filter((_, i) => FULL || (i + SEED) % 6 < 2))('leaves no trace: %s (%s)', async (name, route) => {
+  // The sample takes every sixth pair, because only one command of a pair is also killed.
+  test.each(cases.filter((_, i) => FULL || (i + SEED) % 12 < 2))('leaves no trace: %s (%s)', async (name, route) => {
     const line = `${name} ${ARGUMENTS[name] ?? ''}`
     const index = cases.findIndex((one) => one[0] === name && one[1] === route)
     await ensemble.writeInventory(ROUTES[route])

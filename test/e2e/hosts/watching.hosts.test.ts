@@ -3,17 +3,17 @@
  * ZKOPS_SOAK_CHECKS lengthen the run. The servers are real, and the container runtime is a stand-in.
  */
 import { expect, test } from 'vitest'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployContainers, shareSshConnections } from '../../helpers/hosts/containers.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { totalsOf } from '../../helpers/hosts/traces.ts'
 import { within } from '../../helpers/hosts/until.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
 
-const MINUTES = Number(process.env.ZKOPS_SOAK_MINUTES ?? (FULL ? 2 : 0))
-const CHECKS = Number(process.env.ZKOPS_SOAK_CHECKS ?? (FULL ? 30 : 2))
+const MINUTES = Number(process.env.ZKOPS_SOAK_MINUTES ?? 2)
+const CHECKS = Number(process.env.ZKOPS_SOAK_CHECKS ?? 30)
 
-describeOnHosts('containers with 200 processes', () => {
+// Outside the full tier, no-trace.hosts.test.ts looks for processes that a command leaves in a container.
+describeInFull('containers with 200 processes', () => {
   test('serve through ensemble top and health checks', {
     timeout: 600_000 + 30_000 * (CHECKS + 2 * MINUTES),
   }, async () => {

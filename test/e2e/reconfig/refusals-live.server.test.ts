@@ -15,7 +15,8 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-test('refuses invalid joiners, a paused ensemble and a standalone server', async () => {
+// Outside the full tier, reconfig-live.server.test.ts has real refusals, and the quick tests have each of these.
+test.runIf(FULL)('refuses invalid joiners, a paused ensemble and a standalone server', async () => {
   await using ensemble = await startEnsemble({ members: 3 })
   await using other = await startEnsemble({ members: 1 })
   await using user = await createReconfigRunner(ensemble, '3.9.7', folder)

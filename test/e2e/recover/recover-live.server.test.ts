@@ -15,24 +15,21 @@ import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble
 /** Of three members one is left, of five two that differ. */
 const CASES = [
   { zookeeper: '3.9.7', members: 5, raised: true },
-  ...(FULL
-    ? [
-        { zookeeper: '3.5.10', members: 5, raised: true },
-        // why the epoch has to be raised
-        { zookeeper: '3.9.7', members: 5, raised: false },
-        ...scenarioReleases(['3.4.14', '3.5.10', '3.8.6', '3.9.7', '3.10.0']).map((zookeeper) => ({
-          zookeeper,
-          members: 3,
-          raised: true,
-        })),
-        ...['3.5.10', '3.9.7'].map((zookeeper) => ({ zookeeper, members: 3, raised: true, static: true })),
-      ]
-    : []),
+  { zookeeper: '3.5.10', members: 5, raised: true },
+  // why the epoch has to be raised
+  { zookeeper: '3.9.7', members: 5, raised: false },
+  ...scenarioReleases(['3.4.14', '3.5.10', '3.8.6', '3.9.7', '3.10.0']).map((zookeeper) => ({
+    zookeeper,
+    members: 3,
+    raised: true,
+  })),
+  ...['3.5.10', '3.9.7'].map((zookeeper) => ({ zookeeper, members: 3, raised: true, static: true })),
 ]
 
 type Server = TestEnsemble['status']['servers'][number]
 
-test.each(CASES)('recovers %j', { timeout: 400_000 }, async (one) => {
+// Outside the full tier, install.hosts.test.ts recovers a real ensemble.
+test.runIf(FULL).each(CASES)('recovers %j', { timeout: 400_000 }, async (one) => {
   const { zookeeper, members, raised } = one
   const folder = mkdtempSync(join(tmpdir(), 'zkops-recover-'))
   // With AdminServers, the new members start only if recover has given each its own port.

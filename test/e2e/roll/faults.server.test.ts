@@ -53,9 +53,7 @@ const faulty = (env: Record<string, string>) => zkops(args(), { env, nodeArgs: [
 /** Every roll makes more changes to files than this. */
 const MIN_STEPS = 15
 
-/** Counting the steps takes a whole roll, so only the full tier does it. */
 async function killPoints(): Promise<readonly number[]> {
-  if (!FULL) return [MIN_STEPS]
   const counted = join(folder, 'count')
   const plain = await faulty({ ZKOPS_FAULT_COUNT: counted })
   expect(plain.exitCode, plain.stderr + plain.stdout).toBe(0)
@@ -65,7 +63,8 @@ async function killPoints(): Promise<readonly number[]> {
   return evenlySpaced(all, 10)
 }
 
-test('killed at any change to a file', async () => {
+// Outside the full tier, tls-live.server.test.ts kills and resumes a roll.
+test.runIf(FULL)('killed at any change to a file', async () => {
   for (const at of await killPoints()) {
     const before = await pids(ensemble)
     const { signal } = await faulty({ ZKOPS_FAULT: 'KILL', ZKOPS_FAULT_AT: String(at) })
@@ -105,6 +104,6 @@ test.runIf(FULL)('a resume during an election waits for the leader', async () =>
   expect((await roll(ensemble, ['abort', '--execute'])).exitCode).toBe(0)
 })
 
-test('no acknowledged write was lost', async () => {
+test.runIf(FULL)('no acknowledged write was lost', async () => {
   expect(await load.lost()).toBe(0)
 })

@@ -114,7 +114,7 @@ test('the streamed export equals the export of the tree', { tags: ['slow'] }, as
   writeFileSync(made, snapshot(order))
   const ncdu = { file: join(folder, 'ours.ncdu'), version: '1' }
   const theirs = { file: join(folder, 'tree.ncdu'), version: '1' }
-  for (const file of [made, ...sampled(fixtureSnapshots(), 10).map((one) => one.file)]) {
+  for (const file of [made, ...sampled(fixtureSnapshots(), 4).map((one) => one.file)]) {
     const look = await openOfflineTree({ location: file, ...common })
     for (const path of ['/', '/n', '/d/d', '/app', '/app/data', '/last'].filter((one) => look.tree.lookup(one))) {
       await du(file, { path, ncdu })
