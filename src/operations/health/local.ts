@@ -109,14 +109,9 @@ function hostFacts(member: ObservedMember, server: TargetServer | undefined, sur
     pid: process?.pid ?? null,
     startedAtMs: process?.startedAtMs ?? null,
     swappedBytes: process?.swappedBytes ?? null,
-    config: hasOwnConfig(survey) ? configFacts(survey, member) : null,
+    config: configFacts(survey, member),
     snapshotsAtMs: snapshotTimes(directories),
   }
-}
-
-/** A zoo.cfg that neither the inventory nor the server's process names may belong to another server on the host. */
-function hasOwnConfig({ configSource, process }: Survey): boolean {
-  return configSource === 'inventory' || process !== undefined
 }
 
 function dataDirectories(
@@ -124,7 +119,7 @@ function dataDirectories(
   server: TargetServer | undefined,
   survey: Survey,
 ): readonly Directory[] {
-  const configuredPaths = hasOwnConfig(survey) ? [survey.dataDir?.path, survey.dataLogDir?.path] : []
+  const configuredPaths = [survey.dataDir?.path, survey.dataLogDir?.path]
   // Both lists have the dataDir first and the dataLogDir second.
   const paths = directoriesOf(member, server).map((path, i) => path ?? configuredPaths[i] ?? null)
   // The survey lists directories without their version-2 suffix. Findings use the name that the member is known by.
