@@ -61,7 +61,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 
 /** These work on the files of one server. An address names that server, whereas an inventory needs --member. */
 const ON_ONE_MEMBER =
-  /^(data (doctor|init|ls|purge|repair|seed|undo)|epoch .*|log (?!diff).*|snapshot (?!diff).*|znode restore|backup create)$/
+  /^(data (doctor|init|ls|purge|repair|seed|undo)|epoch .*|log (?!diff).*|snapshot (?!diff).*|znode restore)$/
 
 /** The commands that are not compared, each with the reason. */
 export const EXCEPTIONS: Readonly<Record<string, string>> = {
@@ -69,18 +69,17 @@ export const EXCEPTIONS: Readonly<Record<string, string>> = {
   'config inventory init': 'It writes the inventory with which the others are compared.',
 }
 
-/** Differences that are still to be removed, by command and state. Their tests are skipped. */
-export const OPEN_DIFFERENCES: readonly { pattern: RegExp; reason: string }[] = [
-  { pattern: /^config diff,/, reason: '--live ID does not use an inventory that was found without --ensemble.' },
-  { pattern: /^health network,/, reason: 'Without a relay, the names are also resolved on this machine.' },
-  {
-    pattern: /^(ensemble status|health check|diagnose), with a damaged member$/,
-    reason: 'Without a relay, a stopped member has one more failed source, and a health rule is not checked on it.',
-  },
-]
+interface PartialException {
+  /** Matches the name of the command. */
+  readonly commands: RegExp
+  readonly fields?: readonly string[]
+  /** A key and a value. The items of a list that have them are left out. */
+  readonly items?: readonly [string, string]
+  readonly reason: string
+}
 
-/** The parts of a result that are not compared, each with the reason. `commands` matches the name of the command. */
-export const PARTIAL_EXCEPTIONS: readonly { commands: RegExp; fields: readonly string[]; reason: string }[] = [
+/** The parts of a result that are not compared. */
+export const PARTIAL_EXCEPTIONS: readonly PartialException[] = [
   {
     commands: /./,
     fields: ['relayed'],
@@ -89,8 +88,13 @@ export const PARTIAL_EXCEPTIONS: readonly { commands: RegExp; fields: readonly s
   { commands: /^health canary$/, fields: ['client'], reason: 'Only the built-in client can use a relay.' },
   {
     commands: /^health network$/,
-    fields: ['views', 'links'],
-    reason: 'Without a relay, the paths from this machine are tested too.',
+    items: ['from', 'here'],
+    reason: 'Without a relay, the names and paths are also tested from this machine.',
+  },
+  {
+    commands: /^(ensemble (status|top)|health check|diagnose)$/,
+    items: ['source', 'admin'],
+    reason: 'init does not save that the AdminServer is off, so that it is used once it is on. A stopped one is tried.',
   },
   {
     commands: /^config joiner$/,

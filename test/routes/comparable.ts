@@ -14,7 +14,9 @@ const ID_FIELD = /^(id|myid|member|leader)$/
 
 /** If the servers run, their counters and zxids move between two commands, so only the ids among the numbers count. */
 export function comparable(name: string, { exitCode, stdout }: CliResult, isFrozen: boolean): unknown {
-  const excepted = PARTIAL_EXCEPTIONS.filter(({ commands }) => commands.test(name)).flatMap(({ fields }) => fields)
+  const exceptions = PARTIAL_EXCEPTIONS.filter(({ commands }) => commands.test(name))
+  const isCompared = (item: Readonly<Record<string, unknown>> | null): boolean =>
+    !exceptions.some(({ items }) => items !== undefined && item?.[items[0]] === items[1])
   const reduceText = (text: string): string => {
     const timeless = text
       .replace(TARGET_FLAGS, '')
@@ -26,7 +28,8 @@ export function comparable(name: string, { exitCode, stdout }: CliResult, isFroz
     return isFrozen ? timeless : timeless.replace(MEASUREMENT, 'N')
   }
   const reduce = (key: string, value: unknown): unknown => {
-    if (excepted.includes(key)) return undefined
+    if (exceptions.some(({ fields }) => fields?.includes(key))) return undefined
+    if (Array.isArray(value)) return value.filter(isCompared)
     if (typeof value === 'string') return reduceText(value)
     const isMeasured = typeof value === 'number' && (isFrozen ? key.endsWith('Ms') : !ID_FIELD.test(key))
     return isMeasured ? 'N' : value

@@ -8,15 +8,7 @@ import { shareSshConnections } from '../helpers/hosts/containers.ts'
 import { deployEnsemble, type HostEnsemble } from '../helpers/hosts/ensemble.ts'
 import { placeInventory, sshAddress } from '../helpers/hosts/route.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'
-import {
-  CONFIG,
-  EXCEPTIONS,
-  EXPORT,
-  OPEN_DIFFERENCES,
-  REPOSITORY,
-  TARGET_COMMANDS,
-  type TargetCommand,
-} from './commands.ts'
+import { CONFIG, EXCEPTIONS, EXPORT, REPOSITORY, TARGET_COMMANDS, type TargetCommand } from './commands.ts'
 import { comparable } from './comparable.ts'
 
 const ADDRESS = sshAddress(1)
@@ -91,7 +83,7 @@ describeOnHosts('an address and the inventory that init saves from it', () => {
   })
   afterAll(() => ensemble?.[Symbol.asyncDispose]())
 
-  describe.each(STATES)('$name', ({ name: state, isFrozen, sample, arrange }) => {
+  describe.each(STATES)('$name', ({ isFrozen, sample, arrange }) => {
     beforeAll(async () => {
       await arrange()
       // Both routes find the records of the changes so far.
@@ -99,9 +91,7 @@ describeOnHosts('an address and the inventory that init saves from it', () => {
     })
     const commands = TARGET_COMMANDS.filter(({ name }) => (FULL ? !(name in EXCEPTIONS) : sample.includes(name)))
 
-    test.for(commands)('$name', { retry: RETRIES }, async (command, { skip }) => {
-      const open = OPEN_DIFFERENCES.find(({ pattern }) => pattern.test(`${command.name}, ${state}`))
-      skip(open !== undefined, open?.reason)
+    test.for(commands)('$name', { retry: RETRIES }, async (command) => {
       const [byAddress, bySaved] = await byBothRoutes(command)
       expect([USAGE, BUG, null], byAddress!.stderr).not.toContain(byAddress!.exitCode)
       expect(comparable(command.name, bySaved!, isFrozen)).toEqual(comparable(command.name, byAddress!, isFrozen))
