@@ -32,10 +32,13 @@ function groupsOf<T>(items: readonly T[], keyOf: (item: T) => string): readonly 
 
 export const linksBefore = (links: readonly Link[]): Case => ({ timing: 'before', links: () => links })
 
+const changesIn = (steps: readonly Step[]): readonly Step[] =>
+  steps.filter(({ changes, path }) => changes && !PATTERN.test(path))
+
 /** Every path that was written, and every directory above one. */
 function writtenPaths(steps: readonly Step[]): readonly string[] {
-  const paths = steps.filter(({ changes }) => changes).flatMap(({ replaceable }) => replaceable)
-  return [...new Set(paths)].filter((path) => !UNPREDICTABLE.test(path) && !PATTERN.test(path))
+  const paths = changesIn(steps).flatMap(({ replaceable }) => replaceable)
+  return [...new Set(paths)].filter((path) => !UNPREDICTABLE.test(path))
 }
 
 /** Paths of one depth cannot hide each other. Existing ones are kept apart, because the plan often rejects their links. */
@@ -65,7 +68,7 @@ function linkAt(timing: Case['timing'], { name }: Step, depth: number, ifMissing
  * So all existing files are replaced after the plan, and the path or a directory above it at steps that the seed shifts.
  */
 export function casesBetween(steps: readonly Step[], kindAt: KindAt, seed: number): readonly Case[] {
-  const changing = steps.filter(({ changes }) => changes)
+  const changing = changesIn(steps)
   const files = writtenPaths(steps).filter((path) => kindAt(path) === 'file')
   const afterPlan: Case = {
     timing: 'between',

@@ -4,7 +4,7 @@ import { describeInFull } from '../helpers/hosts/suite.ts'
 import { DATA, LOGS, startWorld, type World } from '../sabotage/world.ts'
 import { argsOf, ENSEMBLE_JOBS } from './jobs.ts'
 import { installStepLibrary } from './steps.ts'
-import { canaryJudge, sweep } from './sweep.ts'
+import { canaryJudge, caseLimit, sweep } from './sweep.ts'
 
 describeInFull('links on one host of an ensemble', () => {
   const judge = canaryJudge('ensembles')
@@ -24,6 +24,9 @@ describeInFull('links on one host of an ensemble', () => {
       await host.must(`install -d -o zookeeper -g zookeeper ${DATA} ${LOGS}`)
       await job.prepare?.(world)
     }
-    await sweep({ name, host, reset, run: (isHonest) => world.zkops(argsOf(job, isHonest)), maxCases: 2 }, judge)
+    await sweep(
+      { name, host, reset, run: (isHonest) => world.zkops(argsOf(job, isHonest)), maxCases: caseLimit(2) },
+      judge,
+    )
   })
 })

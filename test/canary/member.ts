@@ -1,7 +1,7 @@
 /* A standalone server in the state before a job. Restoring that state costs less than preparing it again. */
 import type { CliResult } from '../helpers/cli/run.ts'
 import { serving } from '../helpers/hosts/server.ts'
-import { CONF, DATA, LOGS, type World } from '../sabotage/world.ts'
+import { CONF, DATA, LOGS, UNIT_FILE, type World } from '../sabotage/world.ts'
 import type { Job } from './jobs.ts'
 
 /** On the `member`, root names no target. The `address` is ssh://admin@zk1 with --sudo. */
@@ -10,8 +10,9 @@ export type Route = (typeof ROUTES)[number]
 
 const WORK = '/home/admin/work'
 const SAVED = '/root/saved.tar'
-/** LOGS is a mount point. */
-const CLEAR = `rm -rf ${CONF} ${DATA} ${WORK} && find ${LOGS} -mindepth 1 -delete`
+/** LOGS is a mount point. A roll may have added a drop-in, with which the next one would have nothing to do. */
+const CLEAR = `set -e; rm -rf ${CONF} ${DATA} ${WORK} /root/state; find ${LOGS} -mindepth 1 -delete
+  if [ -e ${UNIT_FILE}.d ]; then rm -r ${UNIT_FILE}.d; systemctl daemon-reload; fi`
 
 /** Runs zkops as root on the member, where only a restore of a backup needs more than the job's arguments. */
 export function runAsRoot(world: World, args: string): Promise<CliResult> {
@@ -32,7 +33,7 @@ export async function prepareMember(world: World, job: Job, route: Route): Promi
   return async () => {
     await world.kill(1)
     await world.operator.must(`rm -rf ${WORK} && tar -xPf ${SAVED}`)
-    await member.must(`${CLEAR} && rm -rf /root/state && tar -xPf ${SAVED} && systemctl reset-failed`)
+    await member.must(`${CLEAR}; tar -xPf ${SAVED}; systemctl reset-failed`)
     if (!isRunning) return
     await member.must('systemctl start zookeeper')
     await serving([member])

@@ -8,7 +8,7 @@ import { argsOf, STANDALONE_JOBS } from './jobs.ts'
 import { prepareMember, ROUTES, type Route, runAsRoot } from './member.ts'
 import { clearOffers, FILES, LOOKALIKES, type Offer } from './offers.ts'
 import { installStepLibrary } from './steps.ts'
-import { canaryJudge, sweep } from './sweep.ts'
+import { canaryJudge, caseLimit, sweep } from './sweep.ts'
 
 const TIMEOUT = { timeout: 1_200_000 }
 const CELLS = STANDALONE_JOBS.flatMap((job) =>
@@ -51,7 +51,7 @@ describeOnHosts('links and offers on a member', () => {
         host: world.host(1),
         reset,
         run: (isHonest) => run(route, argsOf(job, isHonest)),
-        maxCases: FULL ? undefined : 2,
+        maxCases: caseLimit(FULL ? undefined : 2),
       },
       judge,
     )

@@ -26,7 +26,11 @@ export type Judge = ReturnType<typeof canaryJudge>
 const MAX_LOST_RACES = 2
 const SHOWN_LINES = 8
 
-export function record(text: string): void {
+/** The limit of a job's cases, which ZKOPS_CANARY_CASES overrides. */
+export const caseLimit = (usual: number | undefined): number | undefined =>
+  Number(process.env.ZKOPS_CANARY_CASES) || usual
+
+function record(text: string): void {
   const file = process.env.ZKOPS_TEST_TRANSCRIPT
   if (file !== undefined) appendFileSync(file, `${text}\n`)
 }
@@ -91,8 +95,7 @@ async function runCase({ name, host, reset, run }: Stage, each: Case, judge: Jud
 }
 
 export async function sweep(stage: Stage, judge: Judge): Promise<void> {
-  const { name, host } = stage
-  const maxCases = Number(process.env.ZKOPS_CANARY_CASES) || stage.maxCases
+  const { name, host, maxCases } = stage
   await stage.reset()
   const { result, steps } = await watchSteps(
     host,
