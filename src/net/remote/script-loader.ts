@@ -17,8 +17,9 @@ export function loader(program: string, transport: Transport, mark: string): { c
   if (transport === 'argument') return { code: program }
   // The guard stops any other shell that reads the text, and the last line shows that all of it arrived.
   const text = `[ "$mark" = ${mark} ] || exit 0\n${program}\n#${mark}`
+  const redirection = transport === 'stdin' ? ' </dev/null' : ''
   const run = (otherwise: string): string =>
-    `case $_p in "[ "*"#$mark") eval "$_p" </dev/null ;; *) ${otherwise} ;; esac`
+    `case $_p in "[ "*"#$mark") eval "$_p"${redirection} ;; *) ${otherwise} ;; esac`
   if (transport === 'compressed') {
     // A URL needs three bytes for each slash and plus sign.
     const encoded = gzipSync(text, { level: 9 }).toString('base64').replaceAll('/', '_').replaceAll('+', '.')

@@ -3,7 +3,7 @@
  *
  * The script is the single argument of `sh -c`, so an executor that loses the quoting runs no part of it. kubectl puts
  * that argument into a URL, which proxies limit to 8 KiB. A long script therefore goes to standard input. If the
- * executor forwards none, the script is sent again as an argument, compressed if the member can decompress it.
+ * executor forwards none, or the script needs it for data, the script is sent as an argument, compressed if the member can decompress it.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -73,12 +73,13 @@ export async function runScript(executor: Executor, script: string, options: Scr
   const urlQuery = new URLSearchParams({ command: quoted(wrapInFrame(program, '')) }).toString()
   const fitsInUrl = urlQuery.length <= MAX_ENCODED_BYTES
   const isStdinTaken = input !== undefined
-  if (executor.exec === null || isStdinTaken || fitsInUrl) {
+  const needsStdinAndNoUrl = isStdinTaken && containerOf(executor) === undefined
+  if (executor.exec === null || needsStdinAndNoUrl || fitsInUrl) {
     return send(executor, program, 'argument', options)
   }
 
   const key = throughExec('', executor.exec, executor).text
-  const result = await send(executor, program, fallbacks.get(key) ?? 'stdin', options)
+  const result = await send(executor, program, fallbacks.get(key) ?? (isStdinTaken ? 'compressed' : 'stdin'), options)
   const resend = result.sections.find(({ kind }) => kind === 'resend')
   if (resend === undefined) return result
   const transport = resend.detail === 'compressed' ? 'compressed' : 'argument'
