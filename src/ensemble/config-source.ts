@@ -30,14 +30,12 @@ const FLAG_SOURCES: Readonly<Record<string, string>> = {
  *
  *   file       the real path of the zoo.cfg
  *   host       the name of the host or container
- *   writable   present if its directory is writable
  *   public     present if every user can read the file and enter all directories above it
  *   image      the container image, recognised by its paths; a key of SETTING_SOURCES
  *   mount      "POINT OPTIONS ROOT", once for each mount that contains the file
  */
 export const factsScript = (file: string): string => `file=$(readlink -f -- ${quoted(file)}); dir=$(dirname -- "$file")
 echo "file=$file"; echo "host=$(uname -n)"
-[ -w "$dir" ] && echo writable=yes
 entered() { case $(ls -ld -- "$1") in ?????????[xt]*) [ "$1" = / ] || entered "$(dirname -- "$1")" ;; *) false ;; esac; }
 case $(ls -ld -- "$file") in ???????r*) entered "$dir" && echo public=yes ;; esac
 template() { [ -f "$1" ] && [ "$(readlink -f -- "$1")" != "$file" ] && echo "source=$1"; }

@@ -4,25 +4,19 @@ import { lastEntries, parseProperties } from '../config/java/properties.ts'
 import { addressesOf } from '../net/lookup.ts'
 import type { CommandValues } from '../net/remote/command.ts'
 import { type InputFault, probeInput } from '../net/remote/input-probe.ts'
-import { lastLines } from '../net/remote/run.ts'
-import { runScript } from '../net/remote/script.ts'
-import { ZkopsError } from '../support/errors.ts'
+import { isCode, ZkopsError } from '../support/errors.ts'
 import { LIMITS, tooLarge } from '../support/limits.ts'
 import { ownNames } from '../support/own-names.ts'
 import { quoted } from '../support/shell-words.ts'
+import { changeHost, type HostOutput, queryHost } from './run-script.ts'
 
 export { SUDO_EXEC } from '../net/remote/command.ts'
 
-interface ScriptResult {
-  readonly exitCode: number
-  readonly stdout: Buffer
-  /** The last lines of standard error. Standard output is left out because it may contain secrets. */
-  readonly problem: string
-}
-
 /** `run` and `read` throw `stopped.command` if the host is unreachable and `refused.executor` if `exec` is unusable. */
 export interface MemberHost {
-  run(script: string, input?: string | Uint8Array): Promise<ScriptResult>
+  run(script: string, input?: string | Uint8Array): Promise<HostOutput>
+  /** Throws as `changeHost`. */
+  change(action: string, script: string, input?: Uint8Array): Promise<HostOutput>
   read(file: string): Promise<Buffer | 'missing' | 'denied'>
   probeInput(): Promise<InputFault | undefined>
 }
@@ -44,15 +38,11 @@ export async function isThisMachine(host: string): Promise<boolean> {
 }
 
 export function memberHost(exec: string | null, values: CommandValues, signal: AbortSignal): MemberHost {
-  const run: MemberHost['run'] = async (script, input) => {
-    const { failure, exitCode, stdout, stderr } = await runScript({ ...values, exec }, script, {
-      signal,
-      input,
+  const executor = { ...values, exec }
+  const run: MemberHost['run'] = (script, input) =>
+    queryHost(executor, script, { signal, input }).catch((error) => {
+      throw isCode(error, 'server.timeout') ? new ZkopsError('stopped.command', error.message, { cause: error }) : error
     })
-    if (failure === undefined) return { exitCode: exitCode!, stdout, problem: lastLines(stderr) }
-    if (failure.code !== 'server.timeout') throw failure
-    throw new ZkopsError('stopped.command', failure.message, { cause: failure })
-  }
 
   const read: MemberHost['read'] = async (file) => {
     const { exitCode, stdout } = await run(readScript(file))
@@ -67,7 +57,12 @@ export function memberHost(exec: string | null, values: CommandValues, signal: A
       hint: 'Retry. If this happens again, remove whatever filters or adds to the output of exec.',
     })
   }
-  return { run, read, probeInput: () => probeInput({ ...values, exec }, signal) }
+  return {
+    run,
+    change: (action, script, input) => changeHost(executor, action, script, { signal, input }),
+    read,
+    probeInput: () => probeInput(executor, signal),
+  }
 }
 
 /**

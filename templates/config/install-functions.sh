@@ -7,7 +7,8 @@ has_data() { [ -n "$(ls -A "$1/version-2" 2>/dev/null)" ]; }
 # A server that was only started, such as the sample of Debian's zookeeperd, has nothing but snapshot.0.
 has_transactions() { has_data "$1" && [ "$(ls -A "$1/version-2")" != snapshot.0 ]; }
 # Debian's myid is a symbolic link, which every package upgrade restores, so the link's target is written.
-put() { install -o "$user" -g "$(id -g "$user")" -m 640 "$1" "$(readlink -f "$2")"; }
+put() { write_file "$2" "$(user_owner)" 640 <"$1"; }
+user_owner() { echo "$(id -u "$user"):$(id -g "$user")"; }
 
 # Prints the entries of directory $1 that are not a ZooKeeper server's.
 foreign_entries() (
@@ -69,8 +70,8 @@ make_directories() {
     [ "${directory##*/}" = version-2 ] || [ -z "$(foreign_entries "$directory")" ] || continue
     # Debian's zkCli.sh reads the file "environment" for every user.
     if [ -e "$directory/environment" ] || [ -e "$directory/conf/environment" ]; then mode=755; else mode=750; fi
-    (umask 022; install -d -o "$user" -g "$(id -g "$user")" -m "$mode" "$directory")
-    runuser -u "$user" -- test -w "$directory" || fail "the user $user cannot reach $directory. Allow it to enter the parent directories."
+    set_directory "$directory" "$(user_owner)" "$mode"
+    as_account "$(account_of_user "$user")" test -w "$directory" || fail "the user $user cannot reach $directory. Allow it to enter the parent directories."
   done
 }
 
@@ -84,8 +85,8 @@ refuse_other_server() {
 
 # Runs a command with the user and environment of the unit. The variables may be secret, so none is an argument.
 as_service() (
-  # shellcheck disable=SC2016,SC2086 # The inner shell expands the variables, and each group is an option.
-  cd / && printf '%s\n' "$variables" | runuser -u "$user" ${group_options:-} -- env -i PATH="$service_path" \
+  # shellcheck disable=SC2016 # The inner shell expands the variables.
+  cd / && printf '%s\n' "$variables" | as_account "$service_account" env -i PATH="$service_path" \
     sh -c 'while IFS= read -r line; do [ -z "$line" ] || export "$line"; done; exec "$@"' sh "$@"
 )
 
@@ -126,9 +127,8 @@ check_launcher() {
     values Environment
     values EnvironmentFile | while read -r file; do grep -hs '^[A-Za-z_0-9]*=' "${file#-}" | sed "/[\"']/!s/.*/'&'/"; done
   } | split_words | sed -n '/^[A-Za-z_][A-Za-z_0-9]*=/p')
-  group_options=$(for gid in $(id -G "$user") $(values Group) $(values SupplementaryGroups); do
-    getent group "$gid" | sed -n 's/^\([^: ]*\):.*/-G \1/p'
-  done)
+  # shellcheck disable=SC2046 # Each group is a word.
+  service_account=$(account_of_user "$user" $(values Group) $(values SupplementaryGroups))
   set -- "$script"
   while read -r word; do
     case $word in '') ;; start | start-foreground) set -- "$@" print-cmd ;; *) set -- "$@" "$word" ;; esac
@@ -151,7 +151,7 @@ WORDS
     fail "$script would start the server with $started instead of $config. Generate the files with --conf-dir $(readlink -m "${started%/*}"), or with $hint"
   # zkServer.sh does not start unless it can write its output.
   directory=$(printf '%s\n' "$words" | sed -n 's|^-Dzookeeper\.log\.dir=/|/|p' | tail -n 1)
-  [ -e "${directory:-/}" ] || (umask 022; install -d -o "$user" -g "$(id -g "$user")" "$(readlink -m "$directory")")
+  [ -e "${directory:-/}" ] || set_directory "$(realpath -ms "$directory")" "$(user_owner)" 755
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   as_service bash -c 'command -v "$0"' "$java" >/dev/null || fail "$script would run $java, which does not exist. Install Java."
   # A joiner's flags are compared with the members' after its start. Their units may override java.env too.

@@ -2,8 +2,9 @@
 # Installs the files and the service of server {{id}}, which is to join a running ensemble. Run it as root on its host.
 # It is safe to run again. Until the server is a member, run it again before every restart, with the server stopped.
 # With --no-unit, systemd is left alone.
+# shellcheck disable=SC2016,SC2030,SC2031,SC2046,SC2086,SC2094 # The included functions split words and use subshells on purpose.
 set -eu
-cd "$(dirname "$0")"
+cd -P "$(dirname "$0")"
 id={{id}}
 conf={{confDir}}
 data={{dataDir}}
@@ -43,11 +44,11 @@ fi
 
 make_directories
 # With this file, the server would vote before it has the data.
-rm -f "$logs/initialize"
+remove_file "$logs/initialize"
 for file in $files; do
   path=$(installed_path "$file")
   back_up "$file" "$path"
-  if [ "$(realpath "$file")" = "$(realpath "$path")" ]; then chown "$user" "$file"; else put "$file" "$path"; fi
+  put "$file" "$path"
 done
 put myid "$data/myid"
 install_files

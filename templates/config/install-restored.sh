@@ -1,9 +1,10 @@
 #!/bin/sh
 # Installs the data, the files and the service of server {{id}}. Run it as root on its host, with the server stopped.
-# The old data and files go into zkops-undo on their disks, and "install.sh --undo" puts them back.
+# The old data goes into zkops-undo on its disks, and the old files into /var/backups/zkops. "install.sh --undo" puts them back.
 # It is safe to run again: once the data is installed, it changes nothing. With --no-unit, systemd is left alone.
+# shellcheck disable=SC2016,SC2030,SC2031,SC2046,SC2086,SC2094,SC3013 # The included functions split words and use subshells on purpose.
 set -eu
-cd "$(dirname "$0")"
+cd -P "$(dirname "$0")"
 id={{id}}
 conf={{confDir}}
 data={{dataDir}}
@@ -45,6 +46,7 @@ if [ "$option" = --undo ]; then
   put_back "$installed" "$@"
   [ -e "$config" ] || systemctl disable "$unit" 2>/dev/null || :
   on_disks remove_bundle "$installed"
+  rm -rf "$(root_copies "$installed")"
   echo "The earlier files are back. The data of server {{id}} is kept in $kept."
   exit 0
 fi
@@ -55,20 +57,20 @@ existing=$(systemctl cat "$unit" 2>/dev/null | sed -n 's/^User=//p' | tail -n 1)
 if ! $like_peers && id "$existing" >/dev/null 2>&1; then user=$existing; fi
 if $like_peers && ! $own_settings; then is_new=true; else is_new=false; fi
 if $is_new || [ ! -e "$config" ] || [ ! -d "$data/version-2" ] || [ ! -d "$logs/version-2" ]; then make_directories; fi
-owner=$(id -u "$user"):$(id -g "$user")
+server=$(account_of_user "$user")
 
 keep_files "$@"
-rm -f "$config.dynamic.next"
+remove_file "$config.dynamic.next"
 for file in $files; do
   path=$(installed_path "$file")
   $own_settings || back_up "$file" "$path"
-  put "$file" "$path"
   # Settings that were read from this host keep their readers. Others may bring a secret.
-  old=$kept/files/${path##*/}
-  [ -f "$old" ] || old=$kept/files/${config##*/}
+  old=$(root_copies "$bundle")/${path##*/}
+  [ -f "$old" ] || old=$(root_copies "$bundle")/${config##*/}
   if $own_settings && [ -f "$old" ] && [ "$file" != "${private_file:-}" ]; then
-    chmod "$(stat -c %a "$old")" "$path"
-    chown "$(stat -c %u:%g "$old")" "$path"
+    write_file "$path" "$(stat -c %u:%g "$old")" "$(stat -c %a "$old")" <"$file"
+  else
+    put "$file" "$path"
   fi
 done
 if $is_new; then install_files; fi

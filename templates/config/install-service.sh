@@ -16,20 +16,16 @@ add_user() {
   id "$user" >/dev/null 2>&1 || useradd --system --gid "$1" --home-dir "$data" --shell /usr/sbin/nologin "$user"
   for name do id -G "$user" | grep -qw "$(getent group "$name" | cut -d : -f 3)" || usermod -a -G "$name" "$user"; done
 }
-as_reader() {
-  # shellcheck disable=SC2046 # Each group is an option.
-  runuser -u "$user" $(getent group $(id -G "$user") {{serverGroups}} | sed 's/:.*//; s/^/-G /') -- "$@"
-}
+as_reader() { as_account "$(account_of_user "$user" {{serverGroups}})" "$@"; }
 # These functions take MODE OWNER GROUP PATH.
-copy_file() { back_up "$5" "$4"; (umask 022; install -D -m "$1" -o "$2" -g "$3" "$5" "$4"); }
-set_attributes() { chown "$2:$3" "$4"; chmod "$1" "$4"; }
+copy_file() { back_up "$5" "$4"; write_file "$4" "$2:$3" "$1" <"$5"; }
+set_attributes() { if [ "$4" = "$config" ]; then name=zoo.cfg; else name=${4##*/}; fi; write_file "$4" "$2:$3" "$1" <"$name"; }
 copy_variables() { if keeps_variables "$4"; then echo "This host already has $4, which was kept."; else copy_file "$@"; fi; }
 # $5 is the access that the server needs. Other programs may use an existing directory, so it keeps its group and their rights.
 make_directory() {
-  [ -d "$4" ] || (umask 022; install -d -m "$1" -o "$2" -g "$3" "$4")
+  [ -d "$4" ] || set_directory "$4" "$2:$3" "$1"
   lacks_access "$5" "$4" || return 0
-  chown "$user" "$4"
-  chmod u+rwx "$4"
+  set_directory "$4" "$user" u+rwx
   echo "$4 now belongs to $user."
 }
 

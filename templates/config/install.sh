@@ -1,8 +1,9 @@
 #!/bin/sh
 # Installs the files and the service of member {{id}} on its host. Run it as root, before the member's first start.
 # It is safe to run again: once the member has data, it replaces no file. With --no-unit, systemd is left alone.
+# shellcheck disable=SC2016,SC2030,SC2031,SC2046,SC2086,SC2094 # The included functions split words and use subshells on purpose.
 set -eu
-cd "$(dirname "$0")"
+cd -P "$(dirname "$0")"
 id='{{id}}' user=zookeeper conf='{{confDir}}' data='{{dataDir}}' logs='{{logDir}}' unit='{{unit}}' files='{{confFiles}}'
 option=${1:-}
 

@@ -2,29 +2,35 @@
 # Usage: sudo sh install-job.sh [--replace] JOB...
 # Installs cron files and systemd units from this directory, creates their users and directories, and runs each job once.
 # It is safe to run again. Only --replace overwrites a job of the same name that is for other servers.
+# shellcheck disable=SC2016,SC2030,SC2031,SC2046,SC2086,SC2094 # The included functions split words and use subshells on purpose.
 set -eu
-cd "$(dirname "$0")"
+cd -P "$(dirname "$0")"
 SYSTEM_PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 PATH=$PATH:/usr/sbin:/sbin
 job=${1:-a job}
 
+{{functions}}
+
 fail() { echo "cannot install $job: $*" >&2; exit 1; }
 argument() { printf '%s\n' "$command" | sed -n "s|.* $1 \(/[^ \"]*\).*|\1|p" | head -n 1; }
 has_user() { id "$user" >/dev/null 2>&1; }
-create_directory() (umask 022; install -d -o "$user" -g "$(id -g "$user")" "$1")
+create_directory() { set_directory "$1" "$(id -u "$user"):$(id -g "$user")" 755; }
 
 # Runs a command with the job's user and variables, one of which is on each line of $variables.
 as_user() (
+  account=$(account_of_user "$user")
   set -f
   IFS='
 '
   umask 022
   # shellcheck disable=SC2086
-  cd / && runuser -u "$user" -- env -i "HOME=$home" "LOGNAME=$user" "USER=$user" SHELL=/bin/sh $variables "$@" </dev/null
+  set -- $variables "$@"
+  unset IFS
+  cd / && as_account "$account" env -i "HOME=$home" "LOGNAME=$user" "USER=$user" SHELL=/bin/sh "$@" </dev/null
 )
 
 # A user that does not exist yet will have the rights of nobody.
-can_write() { runuser -u "$(if has_user; then echo "$user"; else echo nobody; fi)" -- test -w "$1"; }
+can_write() { as_account "$(account_of_user "$(if has_user; then echo "$user"; else echo nobody; fi)")" test -w "$1"; }
 
 # Another group takes nothing away from the users of an empty directory with mode 755.
 refuse_shared_directory() {
@@ -76,7 +82,7 @@ prepare() {
   for file in $outputs; do
     directory=$(dirname "$file")
     [ -d "$directory" ] || create_directory "$directory"
-    can_write "$directory" || { chgrp "$(id -g "$user")" "$directory" && chmod g+w "$directory"; }
+    can_write "$directory" || set_directory "$directory" ":$(id -g "$user")" g+w
   done
 }
 

@@ -4,7 +4,7 @@
 # shellcheck disable=SC2154,SC3013 # put.sh sets the variables, and every shell has -ef.
 format="%f %u %g %s %d %y|%n"
 section host "$(id -u)" "$(date +%s)" "$(fingerprint)" "$(readlink -f "$data")"
-for tool in sha256sum stat head tail dd ln mv chown chmod touch sync cut; do command -v $tool >/dev/null || section problem "$tool is not installed"; done
+for tool in sha256sum stat head tail dd ln mv chown chmod touch sync cut mktemp; do command -v $tool >/dev/null || section problem "$tool is not installed"; done
 for root in "$data" "$logs"; do
   until [ -d "$root/" ]; do root=${root%/*}; done
   section entries /; stat -L -c "$format" -- "$root/"

@@ -1,13 +1,21 @@
 #!/bin/sh
 # What an installation does with the files and directories that the host already has. The install scripts and the plan share it.
+# shellcheck disable=SC2154 # It follows owner.sh, which sets the variables.
 
 # Keeps a copy of the file $2 if $1 is about to replace it with other contents.
 back_up() {
   if [ ! -f "$2" ] || cmp -s "$1" "$2"; then return; fi
-  install -d -m 700 /var/backups/zkops "/var/backups/zkops${2%/*}"
-  cp -pL --backup=numbered "$2" "/var/backups/zkops$2"
+  copy_for_root "$2" "/var/backups/zkops${2%/*}"
   echo "$2 was replaced. The old file is in /var/backups/zkops."
 }
+
+# Copies the file $1, if it exists, into the directory $2 in /var/backups/zkops. Another user's link must lead to a file that this user can read.
+copy_for_root() (
+  [ -f "$1" ] || exit 0
+  install -d -m 700 /var/backups/zkops "$2" && enter "$1" || exit
+  if [ "$controller" = . ]; then follow=-P; else as_holder cat "$path" >/dev/null && follow=-L || exit; fi
+  cp "$follow" -p --backup=numbered "$path" "$2/${1##*/}"
+)
 
 is_package_default() {
   dpkg-query -W -f "\${Conffiles}\n" 2>/dev/null | grep -qF " $1 $(md5sum <"$1" | cut -c 1-32)" ||

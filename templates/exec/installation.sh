@@ -1,6 +1,6 @@
 #!/bin/sh
-# Functions that find out how the ZooKeeper servers of a host are installed. They follow processes.sh, and only read.
-# installationLibrary() in src/datadir/installation/script.ts joins the files, and sets "services_awk" to services.awk.
+# Functions that find out how the ZooKeeper servers of a host are installed. They follow account.sh and processes.sh, and only read.
+# installationLibrary() in src/datadir/installation/script.ts joins the files, and sets "services_awk" and "launcher_script".
 #
 #   find_services [thorough]            sets "servers" and "services", which the other functions need
 #   fact NAME KEY                       prints a fact of a service
@@ -12,7 +12,7 @@
 #
 # A record has lines "NAME KEY VALUE". NAME is a unit, the path of an init script, or "host".
 # src/datadir/installation/record.ts lists the keys.
-# shellcheck disable=SC2013,SC2016,SC2086,SC2154 # Inner shells expand their variables, and names of units have no spaces.
+# shellcheck disable=SC2013,SC2016,SC2046,SC2086,SC2154 # Inner shells expand their variables, and names of units have no spaces.
 
 has_systemd() { [ -d /run/systemd/system ]; }
 # The timeout of BusyBox leaves an orphan, which process 1 of a container may not reap.
@@ -150,23 +150,6 @@ account_of() (
   echo $uid $groups
 )
 
-# run_as "UID GID..." DIRECTORY COMMAND... reads the environment from standard input, so that no command line shows it.
-# Only root and that user may call it. The command gets no terminal and no descriptor of the caller.
-run_as() (
-  uid=${1%% *} groups=${1#* } directory=$2
-  shift 2
-  case $uid in "" | *[!0-9]*) exit 126 ;; esac
-  set -- env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin /bin/sh -c \
-    'while IFS= read -r line; do case $line in [A-Za-z_]*=*) export "$line" ;; esac; done; cd "$0" || cd /; exec "$@" </dev/null' \
-    "${directory:-/}" "$@"
-  caller=$(id -u)
-  if [ "$uid" != "$caller" ]; then
-    [ "$caller" = 0 ] || exit 126
-    set -- setpriv --reuid "$uid" --regid "${groups%% *}" --groups "$(echo "$groups" | tr " " ,)" "$@"
-  fi
-  ! has_timeout || set -- timeout 20 "$@"
-  exec setsid "$@" 3>&-
-)
 login_environment() { getent passwd "${1%% *}" | { IFS=: read -r _user _ _ _ _ _home _ && printf "%s\n" "USER=$_user" "LOGNAME=$_user" "HOME=$_home"; }; }
 unit_environment() {
   ! has_systemd || limited systemctl show-environment | grep -v "^[^=]*=[\$]"
@@ -174,33 +157,24 @@ unit_environment() {
   facts "$1" export
 }
 
-# Prints the account under which the launcher $1 and the shell files in the directory $2 can be run without giving their
-# owner new rights: that owner's, or the account $3 if root owns them all. Prints nothing if they have several owners.
+# Prints the account for reading the launcher $1 with the shell files in the directory $2: their owner's, or nobody's if
+# root owns them all. They may run the code of any user, so it is never root. Prints nothing if they have several owners.
 owner_account() (
   owner=$(stat -L -c %u "$1" "${1%/*}" "${1%/*}/zkEnv.sh" "$2" "$2/zookeeper-env.sh" "$2/java.env" | sort -u | grep -vx 0)
   case $owner in
-    "") echo "$3" ;;
+    "") echo 65534 65534 ;;
     *[!0-9]*) ;;
     *) echo "$owner $(id -G "$owner" || echo "$owner")" ;;
   esac
 )
-unprivileged_account() { if [ "$(id -u)" = 0 ]; then echo 65534 65534; else echo "$(id -u) $(id -g)"; fi; }
 
 # evaluate_launcher ACCOUNT DIRECTORY LAUNCHER OPTION ARGUMENT prints the facts "config", "pidPath", "logDirectory" and "command".
-# zkServer.sh creates directories even for print-cmd, so it is sourced with such programs disabled. That also shows its
-# variables if it has no print-cmd, or finds no Java.
+# It reads the environment from standard input, so that no command line shows it. Only root and that account can call it.
 evaluate_launcher() {
   grep -q "zkEnv[.]sh" "$3" || return 0
-  run_as "$1" "$2" bash -c '
-    for program in mkdir touch rm mv cp ln install chown chmod; do eval "$program() { :; }"; done
-    report() {
-      for file in zookeeper-env.sh java.env .; do [ -r "$ZOOCFGDIR/$file" ] || [ ! -e "$ZOOCFGDIR/$file" ] || exit; done
-      [ -z "$ZOOMAIN" ] || printf "\nzkops %s" "config $ZOOCFG" "pidPath $ZOOPIDFILE" "logDirectory $ZOO_LOG_DIR"
-      echo
-    }
-    trap report EXIT
-    . "$0" "$@"' "$3" ${4:+--config "$4"} print-cmd ${5:+"$5"} |
-    sed -n "/^zkops config \//b fact; /^zkops pidPath \//b fact; /^zkops logDirectory ./b fact
+  { echo PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; grep "^[A-Za-z_].*="; } | tr "\n" "\0" |
+    as_account "$1" $(! has_timeout || echo timeout 20) bash -c "$launcher_script" "$3" "${2:-/}" ${4:+--config "$4"} print-cmd ${5:+"$5"} |
+    sed -n "/^zkops config \//b fact; /^zkops pidPath \//b fact; /^zkops logDirectory ./b fact; /^zkops /d
       /org[.]apache[.]zookeeper[.]server[.].*Mai[n]/s/^/command /p; d; :fact
       s/^zkops //; s/\/bin\/[.][.]\//\//; p"
 }
@@ -208,7 +182,7 @@ evaluate_service() (
   launcher=$(fact "$1" launcher) account=$(account_of "$1") config=$(fact "$1" config)
   case $launcher in */zkServer*) ;; *) exit 0 ;; esac
   case $(fact "$1" option)$(fact "$1" argument) in *[\$\`]*) exit 0 ;; esac
-  case $account in "" | "0 "*) account=$(owner_account "$launcher" "${config%/*}" "${account:-$(unprivileged_account)}") ;; esac
+  case $account in "" | "0 "*) account=$(owner_account "$launcher" "${config%/*}") ;; esac
   { login_environment "$account"; unit_environment "$1"; } |
     evaluate_launcher "$account" "$(fact "$1" cwd)" "$launcher" "$(fact "$1" option)" "$(fact "$1" argument)"
 )
@@ -216,7 +190,9 @@ evaluate_service() (
 evaluate_unmanaged() (
   case $1 in */zkServer*) ;; *) exit 0 ;; esac
   launcher=$(readlink -f "$1") directory=$(readlink -f "${2%/*}")
-  account=$(owner_account "$launcher" "$directory" "$(unprivileged_account)")
+  account=$(owner_account "$launcher" "$directory")
+  # A caller that owns the data is the server's user.
+  [ "$account" != "65534 65534" ] || [ "$(id -u)" = 0 ] || [ ! -O "$(setting dataDir "$2")/version-2" ] || account="$(id -u) $(id -g)"
   login_environment "$account" | evaluate_launcher "$account" / "$launcher" "$directory" "${2##*/}"
 )
 

@@ -6,7 +6,8 @@
 #   zkops file PATH           the launcher has read this file, or would if it existed
 #   zkops settings PATH       that file is java.env or zookeeper-env.sh, or the target of such a link
 #   zkops variable NAME=TEXT  flags that Java takes from its environment
-# shellcheck disable=SC1090,SC1091,SC2317 # The launcher calls the functions, which replace builtins.
+#   zkops config PATH         with pidPath and logDirectory: what zkServer.sh has chosen, even if it prints no command
+# shellcheck disable=SC1090,SC1091,SC2119,SC2120,SC2218,SC2317 # The launcher calls the functions, which replace builtins.
 declare -A zkops_texts
 while IFS= read -r -d "" zkops_entry; do
   case $zkops_entry in
@@ -39,6 +40,8 @@ function exec {
 for zkops_program in mkdir touch rm mv cp ln install chown chmod nohup; do eval "$zkops_program() { :; }"; done
 zkops_variables() {
   for name in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do zkops_report variable "$name=$(printenv $name)"; done
+  for name in zookeeper-env.sh java.env .; do [[ -r $ZOOCFGDIR/$name || ! -e $ZOOCFGDIR/$name ]] || return; done
+  [[ ! $ZOOMAIN ]] || printf "\nzkops %s\n" "config $ZOOCFG" "pidPath $ZOOPIDFILE" "logDirectory $ZOO_LOG_DIR" >&4
 }
 trap zkops_variables EXIT
 

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Describes a host before an installation. It follows installation.sh, config/install-functions.sh and existing.sh, and only reads.
+# Describes a host before an installation. It follows installation.sh, owner.sh, config/install-functions.sh and existing.sh, and only reads.
 # src/hosts/survey/new-host.ts describes the arguments and the output. Each list has one entry on each line.
-# shellcheck disable=SC2034,SC2086,SC2154,SC2317 # The functions share variables, "each" calls them, and each group is an option.
+# shellcheck disable=SC2034,SC2086,SC2154,SC2317 # The functions share variables, "each" calls them, and each group is a word.
 config=$1 conf=${1%/*} data=$2 logs=$3 user=$4 unit=$5 keeps_unit=$6 peers_conf=$7 launcher=$8 java=$9
 shift 9
 server_groups=$1 own_files=$2 service_files=$3 destinations=$4 variable_files=$5 directories=$6
@@ -15,10 +15,8 @@ section myid "$myid"
 section entries; cat "$config" "$(setting dynamicConfigFile "$config")" | grep "^server[.]" | tr -d "\\\\"
 
 # The files are tried with the user and groups that exist already. The others own no file yet.
-reader=$(id -un "$user" || id -un nobody)
-group_option() { getent group "$1" | sed -n "s/^\([^: ]*\):.*/-G \1/p"; }
-group_options=$(each group_option "$(id -G "$reader" | tr " " "\n")$newline$server_groups")
-as_reader() { runuser -u "$reader" $group_options -- "$@"; }
+reader=$(account_of_user "$(id -un "$user" || id -un nobody)" $server_groups)
+as_reader() { as_account "$reader" "$@"; }
 require() { [ -e "$1" ] || { section missing "$1"; return 1; }; }
 require_readable() { ! require "$1" || as_reader test -r "$1" || section unreadable "$1"; }
 describe_existing() { [ ! -f "$1" ] || section existing "$(sha256sum <"$1" | cut -c 1-64)" "$1"; }

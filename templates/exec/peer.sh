@@ -89,6 +89,7 @@ if [ -n "$service" ]; then
   [ "${cwd:-/}" = / ] || section directory "$(attributes "$cwd")" "$cwd"
 elif [ -n "$launcher" ] && [ -n "$environment" ]; then
   section by-hand "$(sed -n "s/^Max open files *\([0-9]*\).*/\1/p" "$process/limits")"
+  case $account in "0 "*) account=$(owner_account "$launcher" "$conf") ;; esac
   # Flags that this command lacks came from the caller.
   printf "%s\n" "$environment" | grep -E "$passed|^PATH=" | grep -v "^ZOOCFG" |
     evaluate_launcher "$account" "$cwd" "$launcher" "$conf" "${config##*/}" | sed -n "s/^command //p"

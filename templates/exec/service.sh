@@ -1,7 +1,7 @@
 #!/bin/sh
 # The functions with which src/hosts/supervisor/ examines, stops and starts a server's service.
-# "section" and "try" come from src/net/remote/frame.ts.
-# shellcheck disable=SC2016,SC2086 # Unit names have no spaces, and the quoted programs are for other shells.
+# It follows account.sh, and for changes owner.sh. "section" and "try" come from src/net/remote/frame.ts.
+# shellcheck disable=SC2016,SC2034,SC2086 # Unit names have no spaces, the quoted programs are for other shells, and as_account reads "scope".
 set -f
 
 # Between a stop and the next start, a note keeps what that start needs, so that it outlasts a killed zkops.
@@ -65,18 +65,8 @@ unit_report() {
 }
 
 # Removes the pid file $1 if it still names the process $2, which a launcher would take for the server.
-remove_pid_file() { [ "$(tr -cd 0-9 <"$1")" != "$2" ] || rm "$1"; }
+remove_pid_file() { [ "$(tr -cd 0-9 <"$1")" != "$2" ] || remove_file "$1"; }
 
-# Runs a command as the uid $1 with the gid $2 and the groups $3, which are separated by commas. It gets no terminal.
-scope=""
-as_account() {
-  uid=$1 gid=$2 groups=${3:-$2}
-  shift 3
-  if [ "$(id -u)" = "$uid" ]; then :
-  elif command -v setpriv >/dev/null; then set -- setpriv --reuid "$uid" --regid "$gid" --groups "$groups" -- "$@"
-  else set -- chroot --userspec "$uid:$gid" --groups "$groups" / "$@"; fi
-  $scope setsid "$@" 3>&-
-}
 # Standard input has the variables, each followed by a null byte, so that no value is an argument.
 read_variables='while IFS= read -r -d "" variable; do export -- "$variable" 2>/dev/null; done; exec </dev/null'
 read_launcher_files='for file in "$1/zookeeper-env.sh" "$1/java.env"; do [ ! -f "$file" ] || . "$file" >/dev/null; done'
@@ -93,7 +83,7 @@ describe_launch() {
   section environment; try cat "/proc/$1/environ"
   section limits; grep -h -e ^Umask: -e "^Max open files" "/proc/$1/status" "/proc/$1/limits"
   section exported
-  cd "/proc/$1/cwd" && as_account "$uid" "$gid" "$groups" env -i PATH="$PATH" bash -c "set -a; $read_launcher_files; env -0" - "$confdir" </dev/null
+  cd "/proc/$1/cwd" && as_account "$uid $gid $groups" env -i PATH="$PATH" bash -c "set -a; $read_launcher_files; env -0" - "$confdir" </dev/null
 }
 # Describes a login of the uid $1.
 describe_login() {
@@ -102,13 +92,13 @@ describe_login() {
   gid=$(id -g "$name") groups=$(id -G "$name" | tr " " ,)
   section account "$1 $gid $groups"
   section environment
-  as_account "$1" "$gid" "$groups" env -i HOME="$home" USER="$name" LOGNAME="$name" PATH="$PATH" bash -c \
+  as_account "$1 $gid $groups" env -i HOME="$home" USER="$name" LOGNAME="$name" PATH="$PATH" bash -c \
     'cd 2>/dev/null || cd /; set -a; [ ! -r /etc/environment ] || . /etc/environment; set +a; exec bash -l -c "env -0 >&4" 4>&1 >/dev/null' </dev/null
 }
 
 # try_launcher UID GID GROUPS DIRECTORY CONFDIR LAUNCHER: prints what a start would lack.
 try_launcher() {
-  as_account "$1" "$2" "$3" env -i bash -c "$read_variables"'
+  as_account "$1 $2 $3" env -i bash -c "$read_variables"'
     cd "$3" || echo "cannot enter $3"
     [ -x "$2" ] || echo "cannot run $2"
     '"$read_launcher_files"'
@@ -124,9 +114,10 @@ launch() {
   directory=$4
   shift 6
   # The end of a login or of a job can kill every process in its control group.
-  if [ "$(id -u)" = 0 ] && systemd-run --scope --quiet true </dev/null 2>/dev/null; then scope="systemd-run --scope --quiet"; fi
+  scope=setsid
+  if [ "$(id -u)" = 0 ] && systemd-run --scope --quiet true </dev/null 2>/dev/null; then scope="systemd-run --scope --quiet setsid"; fi
   output=$(mktemp "${note%/*}/zkops-output.XXXXXX") || return
-  as_account "$uid" "$gid" "$groups" env -i "$(command -v bash)" -c "$read_variables"'; cd "$0" && exec "$@"' "$directory" "$@" >"$output" 2>&1
+  as_account "$uid $gid $groups" env -i "$(command -v bash)" -c "$read_variables"'; cd "$0" && exec "$@"' "$directory" "$@" >"$output" 2>&1
   status=$?
   cat "$output" >&2
   rm "$output"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS INSTALLATION [PATH...]
 # Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs, and INSTALLATION the whole record
-# of the installation. The script only reads. It follows processes.sh, and either installation.sh and neighbours.sh, or container.sh.
+# of the installation. The script only reads. It follows account.sh, processes.sh, and either installation.sh and neighbours.sh, or container.sh.
 # Each PATH is a further file that the server would open.
 # "section" and "try" come from src/net/remote/frame.ts, and src/hosts/survey/parse.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC2154,SC3013 # Process directories have plain names, and every shell has -ef.
@@ -44,7 +44,7 @@ opens "$@"
 # asks for the transaction logs as the user of the process.
 open_files() {
   if [ -e "$1/root" ] || [ ! -r "$1/fd" ]; then ls -l "$1/fd"; return; fi
-  env -i PATH="$PATH" setpriv $(stat -c "--reuid %u --regid %g" "$1") --clear-groups ls -l "$1/fd" </dev/null | grep "/log[.][0-9a-f]"
+  as_account "$(stat -c "%u %g" "$1")" ls -l "$1/fd" </dev/null | grep "/log[.][0-9a-f]"
 }
 
 # Without nanoseconds, the clock is exact only at the moment when its second changes.

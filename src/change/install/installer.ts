@@ -7,7 +7,7 @@ import { call } from '../../support/shell-words.ts'
 import { bundleId } from '../files/undo-bundle.ts'
 import { runOnHost } from '../member/host.ts'
 import { runSwap, type Site } from './site.ts'
-import { ENTER_STAGE, STAGE } from './stage.ts'
+import { STAGE } from './stage.ts'
 
 /** Shell commands that run in the stage, around install.sh. The default, `:`, does nothing. */
 interface InstallerHooks {
@@ -23,11 +23,11 @@ export async function runInstaller(
   signal: AbortSignal,
 ): Promise<void> {
   const lines = [
-    `[ -d ${STAGE} ] || exit 0; ${ENTER_STAGE}`,
+    `[ -d ${STAGE} ] || exit 0; enter_stage`,
     before,
     ...(unit === null ? ['sh ./install.sh --no-unit'] : ['sh ./install.sh', ...enableLines(unit)]),
     after,
-    `cd /; rm -r ${STAGE}; rmdir "$undo" 2>/dev/null || :`,
+    'cd /; remove_stage; remove_if_empty "$undo"',
   ]
   await runOnHost(site, { lines }, signal)
 }
@@ -45,9 +45,10 @@ function enableLines(unit: string): readonly string[] {
 /** Moves the data of a stopped server that is no member into an undo bundle, so that its host can be installed again. */
 export async function clearSite(site: Site, kind: string, signal: AbortSignal): Promise<void> {
   const lines = [
-    `rm -rf ${STAGE}; rmdir "$undo" 2>/dev/null || :`,
-    '[ -z "$(ls -A "$data/version-2"; ls -A "$logs/version-2")" ] || { mkdir -p "$data/version-2" "$logs/version-2"; set_aside; }',
-    '[ ! -e "$data/myid" ] || rm "$(readlink -f "$data/myid")"',
+    'remove_stage; remove_if_empty "$undo"',
+    'make_store() { [ -d "$1/version-2" ] || set_directory "$1/version-2" "$(server_owner)" 750; }',
+    '[ -z "$(ls -A "$data/version-2"; ls -A "$logs/version-2")" ] || { on_disks make_store; set_aside; }',
+    '[ ! -e "$data/myid" ] || (enter_file "$data/myid" && as_holder rm -f "$path")',
   ]
   await runSwap(site, bundleId(kind), lines, signal)
 }

@@ -18,10 +18,8 @@ export interface SiteFile {
   readonly bytes: Uint8Array
 }
 
-/** Servers ignore this directory. It is on the disk of dataDir, and is removed when a lease begins or ends. */
-export const STAGE = '"$undo/.0.partial-install"'
-/** The server's user owns the parent directory, so root checks whose files it is about to run. */
-export const ENTER_STAGE = `cd ${STAGE}; [ -O . ]`
+/** The stage in a shell condition. It is on the disk of dataDir, and is removed when a lease begins or ends. */
+export const STAGE = '"$undo/$stage"'
 
 /**
  * Sends the files as one stream on standard input, and verifies them. The local `snapshot` comes first, so that the host
@@ -45,7 +43,7 @@ export async function stageFiles(
   const snapshotBytes = snapshot === undefined ? 0 : statSync(snapshot).size
   const lines = site.lease === undefined ? [] : ['renew']
   lines.push(
-    `(umask 022; mkdir -p "$data"); rm -rf ${STAGE}; mkdir -p ${STAGE}/version-2; ${ENTER_STAGE}`,
+    'create_stage; enter_stage; mkdir version-2',
     `trap '[ $? = 0 ] || rm -rf ./.stream ./*' EXIT`,
     `head -c ${snapshotBytes + trailer.length} >.stream`,
     call('verify', '.stream', hash.digest('hex')),

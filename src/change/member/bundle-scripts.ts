@@ -13,7 +13,7 @@ import { call, printfFormat } from '../../support/shell-words.ts'
 import { BUNDLE_FILE, type Bundle, bundleText, type Content } from '../files/undo-bundle.ts'
 import { type Delta, deltaOf } from './delta.ts'
 import { type FileEdits, incomingFiles, lengthOf, type Swap } from './edits.ts'
-import { type Attributes, type HostScript, ownerAndMode } from './host.ts'
+import { type HostScript, ownerAndMode } from './host.ts'
 import { nearestEntry, otherFiles } from './host-files.ts'
 
 /** More bytes than these are sent on standard input, which takes an `exec` of its own. */
@@ -32,11 +32,13 @@ export async function bundleScripts(swap: Swap, edits: FileEdits): Promise<reado
       ? []
       : duplicateLine(target, join(partialBundle, old.name), old, lengthOf(edits, join(bundle.directory, old.name))),
   )
+  const manifest = manifestOf(bundle, edits)
+  const manifestPath = join(partialBundle, BUNDLE_FILE)
   const lines = [
     ...saveLines,
-    ...writeTextLines(join(partialBundle, BUNDLE_FILE), manifestOf(bundle, edits), { ...edits.owner, mode: 0o600 }),
-    call('own', partialBundle, ...ownerAndMode({ ...edits.owner, mode: 0o700 })),
-    call('flush', partialBundle),
+    `${call('printf', '%s', manifest)} | ${call('save', manifestPath)}`,
+    call('verify', manifestPath, sha256(manifest)),
+    call('flush', manifestPath, partialBundle),
   ]
   const newFileScripts = await Promise.all(incomingFiles(swap).map((file) => newFileScript(file, bundle, edits)))
   return [...newFileScripts, { lines }]
@@ -63,14 +65,14 @@ async function newFileScript(
   const isInline = sent <= INLINE_BYTES
   const inline = isInline && sent > 0 ? printfFormat(await buffer(readSentBytes())) : ''
   const pieces: string[] = []
-  if (head !== 0) pieces.push(call('head', '-c', head, from))
+  if (head !== 0) pieces.push(call('as_server', 'head', '-c', head, from))
   pieces.push(isInline ? `printf '${inline}'` : call('head', '-c', sent))
   // `tail -c +N` counts from 1.
-  if (tail !== 0) pieces.push(`${call('tail', '-c', `+${tailFrom + 1}`, from)} | head -c ${tail}`)
+  if (tail !== 0) pieces.push(`${call('as_server', 'tail', '-c', `+${tailFrom + 1}`, from)} | head -c ${tail}`)
 
   const attributes = files.entries.get(target) ?? { ...nearestEntry(files, target)!, mode: 0o644 }
   const lines = [
-    `{ ${pieces.join('; ')}; } >${call(stagedPath)}`,
+    `{ ${pieces.join('; ')}; } | ${call('save', stagedPath)}`,
     call('complete_file', stagedPath, file.bytes, file.sha256),
     call('own', stagedPath, ...ownerAndMode(attributes)),
     call('flush', stagedPath),
@@ -109,13 +111,4 @@ function manifestOf({ kind, time, entries, folders, createdDirectory }: Bundle, 
 
 export function duplicateLine(source: string, path: string, content: Content, length: number): string {
   return call('duplicate', source, path, length, content.bytes, content.sha256)
-}
-
-export function writeTextLines(path: string, text: string, attributes: Attributes): readonly string[] {
-  return [
-    `${call('printf', '%s', text)} >${call(path)}`,
-    call('verify', path, sha256(text)),
-    call('own', path, ...ownerAndMode(attributes)),
-    call('flush', path),
-  ]
 }

@@ -4,7 +4,7 @@
  */
 
 import { existsSync, lstatSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { mapPaths } from '../files/bundle-paths.ts'
 import { listBundles } from '../files/read-bundles.ts'
@@ -34,8 +34,6 @@ export interface FileEdits extends MemberCopy {
   readonly directories: readonly (Attributes & { readonly path: string })[]
   /** The new marker and myid files. No bundle records them, and they are written last. */
   readonly markers: readonly { readonly path: string; readonly content: string }[]
-  /** The owner of dataDir after the change. */
-  readonly owner: Attributes
   /** The ids of the undo bundles after the change. */
   readonly bundleIds: readonly string[]
 }
@@ -67,7 +65,6 @@ export async function editsOf(
     markers: [join(host.dataLogDir, 'initialize'), join(host.dataDir, 'myid')]
       .filter(isNewOutsideBundle)
       .map((path) => ({ path, content: readFileSync(root + path, 'utf8') })),
-    owner: directories.find(({ path }) => path === host.dataDir) ?? nearestEntry(files, host.dataDir)!,
     bundleIds: bundlesAfter.map(({ id }) => id),
   }
 }
@@ -100,7 +97,7 @@ const PERMISSION_AND_SETGID_BITS = 0o2777
 
 /**
  * A new version-2 gets the owner and mode of its parent. A parent that root owns, as on a new file system, is given to
- * the server's user.
+ * the server's user, unless it has other contents: that user may have written zoo.cfg.
  */
 export function newStore(
   directory: string,
@@ -115,13 +112,20 @@ export function newStore(
   const needsNewOwner = execRunsAsRoot && parent.uid === 0 && user !== undefined && user.uid !== 0
   if (needsNewOwner) {
     const gid = user.groups[0] ?? parent.gid
-    return [directory, versionDirectory].map((path) => ({ path, uid: user.uid, gid, mode }))
+    const paths = hasForeignEntry(files, directory) ? [versionDirectory] : [directory, versionDirectory]
+    return paths.map((path) => ({ path, uid: user.uid, gid, mode }))
   }
 
   // Only root can create a directory for another user, so any other user of `exec` becomes the owner.
   const uid = execRunsAsRoot ? parent.uid : files.uid
   const missingPaths = existingEntry === undefined ? [directory, versionDirectory] : [versionDirectory]
   return missingPaths.map((path) => ({ path, uid, gid: parent.gid, mode }))
+}
+
+const SERVER_ENTRY = /^(myid|initialize|version-2.*|\.?zkops-.*|zookeeper_server\.pid|lost\+found|\.snapshot|\.keep)$/
+
+function hasForeignEntry({ entries }: HostFiles, directory: string): boolean {
+  return [...entries.keys()].some((path) => dirname(path) === directory && !SERVER_ENTRY.test(basename(path)))
 }
 
 /** The files that a swap puts into the data directories, each with its name in the bundle. */

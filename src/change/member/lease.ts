@@ -39,17 +39,14 @@ export async function requireNoChange({ host, files }: MemberCopy, signal: Abort
 
 /** Also creates the missing directories. At the end, the lease and all staged files are removed. Throws as `runOnHost`. */
 export async function withLease<T>(
-  { host, files, directories, owner }: Pick<FileEdits, 'host' | 'files' | 'directories' | 'owner'>,
+  { host, files, directories }: Pick<FileEdits, 'host' | 'files' | 'directories'>,
   kind: string,
   signal: AbortSignal,
   work: (host: DataHost) => Promise<T>,
 ): Promise<T> {
   const leasedHost = { ...host, lease: JSON.stringify(ownHolder(kind)) }
   const lines = [
-    ...directories.map((entry) =>
-      call(files.entries.has(entry.path) ? 'own' : 'directory', entry.path, ...ownerAndMode(entry)),
-    ),
-    call('directory', join(host.dataDir, UNDO_DIRECTORY), ...ownerAndMode({ ...owner, mode: 0o700 })),
+    ...directories.map((entry) => call('set_directory', entry.path, ...ownerAndMode(entry))),
     call('acquire', files.lease ?? ''),
   ]
   try {

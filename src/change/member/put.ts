@@ -3,7 +3,7 @@
  *
  * 1. The undo bundle and the new files are staged under hidden names, each on the file system of its target, and their
  *    checksums are verified there. A failure removes them.
- * 2. One script checks that nothing has changed, publishes the bundle and renames the files. It needs no space. If it is
+ * 2. One script checks that nothing has changed, publishes the bundle and renames the files. Only a new marker needs space. If it is
  *    interrupted, each file is old or new, and the bundle shows what is left.
  *
  * Commands such as `place`, `duplicate` and `flush` are shell functions, which are defined in templates/exec/.
@@ -14,26 +14,22 @@ import { probeInput } from '../../net/remote/input-probe.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { call } from '../../support/shell-words.ts'
 import { type Bundle, removableDirectory } from '../files/undo-bundle.ts'
-import { bundleScripts, duplicateLine, partialOf, temporaryOf, writeTextLines } from './bundle-scripts.ts'
+import { bundleScripts, duplicateLine, partialOf, temporaryOf } from './bundle-scripts.ts'
 import { type FileEdits, incomingFiles, lengthOf, type Swap } from './edits.ts'
 import { runOnHost } from './host.ts'
 
 export const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
 /** Changes no visible file. The host of `edits` must hold the lease. Throws as `runOnHost`. */
 export async function stageEdits(edits: FileEdits, signal: AbortSignal): Promise<void> {
-  const { host, swap, markers, owner } = edits
+  const { host, swap } = edits
   const parts = swap?.kind === 'create' ? await bundleScripts(swap, edits) : []
   // A part that reads standard input needs an exec of its own. The others are joined into one script.
   const partsWithInput = parts.filter(({ input }) => input !== undefined)
   const partsWithoutInput = parts.filter(({ input }) => input === undefined)
-  const lines = [
-    ...partsWithoutInput.flatMap((part) => part.lines),
-    ...stagingLines(edits),
-    ...markers.flatMap(({ path, content }) => writeTextLines(temporaryOf(path), content, { ...owner, mode: 0o644 })),
-  ]
+  const lines = [...partsWithoutInput.flatMap((part) => part.lines), ...stagingLines(edits)]
 
   const preamble = ['staging']
-  if (parts.length > 0) preamble.push(call('mkdir', '-p', partialOf(swap!.bundle)))
+  if (parts.length > 0) preamble.push(call('as_server', 'mkdir', '-p', partialOf(swap!.bundle)))
   for (const script of [...partsWithInput, { lines }]) {
     await runOnHost(host, { ...script, lines: [...preamble, ...script.lines], timeoutMs: TRANSFER_TIMEOUT_MS }, signal)
   }
@@ -69,7 +65,9 @@ export async function commitEdits(edits: FileEdits, signal: AbortSignal): Promis
     'renew',
     call('unchanged', files.fingerprint),
     ...(swap === undefined ? [] : swapLines(swap, edits)),
-    ...markers.flatMap(({ path }) => [call('place', temporaryOf(path), path), call('flush', dirname(path))]),
+    ...markers.map(
+      ({ path, content }) => `${call('printf', '%s', content)} | ${call('write_file', path)} "$(server_owner)" 644`,
+    ),
   ]
   await runOnHost(host, { lines }, signal)
 }
@@ -86,14 +84,14 @@ function swapLines(swap: Swap, edits: FileEdits): readonly string[] {
   const renames = renameLines(swap, edits)
   if (kind === 'undo') return [...renames, ...retireLines(bundle)]
 
-  const cleanUp = pendingFiles(edits).map(({ source }) => call('rm', source))
+  const cleanUp = pendingFiles(edits).map(({ source }) => call('as_server', 'rm', '-f', source))
   if (kind === 'finish') return [...renames, ...cleanUp]
   return [...publishLines(bundle), ...renames, ...cleanUp]
 }
 
 /** Gives a staged bundle its final name. */
 function publishLines(bundle: Bundle): string[] {
-  return [call('mv', partialOf(bundle), bundle.directory), call('flush', dirname(bundle.directory))]
+  return [call('as_server', 'mv', partialOf(bundle), bundle.directory), call('flush', dirname(bundle.directory))]
 }
 
 /** Restores the times of the directories, hides the undone bundle, and removes an empty directory of its change. */
@@ -103,9 +101,9 @@ function retireLines(bundle: Bundle): string[] {
   const undoDirectory = dirname(directory)
   return [
     ...folders.map(({ folder, mtimeMs }) => call('set_time', folder, (mtimeMs / 1000).toFixed(6))),
-    call('mv', directory, join(undoDirectory, `.${id}.removed`)),
+    call('as_server', 'mv', directory, join(undoDirectory, `.${id}.removed`)),
     call('flush', undoDirectory),
-    ...(createdDirectory === undefined ? [] : [`${call('rmdir', createdDirectory)} 2>/dev/null || :`]),
+    ...(createdDirectory === undefined ? [] : [call('remove_if_empty', createdDirectory)]),
   ]
 }
 
@@ -122,7 +120,9 @@ function renameLines({ kind, bundle }: Swap, edits: FileEdits): string[] {
       call('place', file.kind === 'directory' ? file.source : temporaryOf(file.target), file.target),
     ),
     ...outgoing.map(({ target, old }) =>
-      old?.kind === 'directory' ? call('mv', target, join(directory, old.name)) : call('rm', target),
+      old?.kind === 'directory'
+        ? call('as_server', 'mv', target, join(directory, old.name))
+        : call('as_server', 'rm', '-f', target),
     ),
     ...outgoing.map(({ target }) => call('gone', target)),
     call('flush', directory, ...folders.map(({ folder }) => folder)),

@@ -104,7 +104,7 @@ export async function tryJava(
   return complaint.slice(0, SHOWN_COMPLAINT_LINES).join(': ')
 }
 
-const asUser = ({ account }: Caller): string => call('as_account', ...account)
+const asUser = ({ account }: Caller): string => call('as_account', account.join(' '))
 
 /** Runs `bash -c` in an empty environment, with `entries` on its standard input. Returns the lines of its output. */
 async function runBash(

@@ -5,8 +5,9 @@
 
 import { installationLibrary } from '../../datadir/installation/script.ts'
 import { call } from '../../support/shell-words.ts'
+import type { HostOutput } from '../run-script.ts'
 import type { Route } from '../supervisor/command.ts'
-import { askHost, type HostOutput } from '../supervisor/host.ts'
+import { askHost } from '../supervisor/host.ts'
 import type { Survey } from '../survey/model.ts'
 import type { Obstacle } from './launcher.ts'
 import type { Variables } from './service.ts'

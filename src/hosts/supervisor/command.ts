@@ -20,7 +20,7 @@ export class CutShortError extends ZkopsError {}
 const JOB_FAILED = 1
 const SIGNAL_EXIT_BASE = 128
 /** The number of lines from the end of a failed command's output that its error shows. */
-export const HINT_LINES = 3
+const HINT_LINES = 3
 
 /**
  * Throws `usage` if the command contains a secret, or a placeholder without a value.

@@ -4,7 +4,7 @@ import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { commandAction, type Route, wrapped } from './command.ts'
-import { askHost, changeHost } from './host.ts'
+import { askHost, changeService } from './host.ts'
 import type { Actions, Supervisor } from './model.ts'
 import { startOthersCommand } from './systemctl.ts'
 import { systemctl, type UnitFacts } from './systemd.ts'
@@ -46,7 +46,7 @@ export function withDependents(
       const output = await askHost(route, query, { signal })
       const states = dependents.map((_, i) => output.lines(`state.${i}`)[0])
       const lagging = dependents.filter((_, i) => states[i] !== 'active')
-      if (lagging.length === 0) return changeHost(route, 'remove a note', [findNote, 'rm -f "$note"'], { signal })
+      if (lagging.length === 0) return changeService(route, 'remove a note', [findNote, 'rm -f "$note"'], { signal })
 
       const hasEnded = states.some((state) => state === 'failed' || state === 'inactive')
       if ((hasEnded && hasRetried) || clock.now() > deadline) throw dependentError(lagging, route)
@@ -63,7 +63,7 @@ export function withDependents(
     restart: wrapped(actions.restart, `also restarts ${list}`, (inner) => inner()),
     stop: wrapped(actions.stop, `also stops ${list}`, async (inner, signal) => {
       const write = `${call('printf', '%s\\n', ...dependents)} | write_note`
-      await changeHost(route, `note the dependents of ${name}`, [findNote, write], { signal })
+      await changeService(route, `note the dependents of ${name}`, [findNote, write], { signal })
       await inner()
     }),
     start: wrapped(actions.start, `then starts ${list}`, async (inner, signal) => {

@@ -4,7 +4,7 @@ import { call } from '../../support/shell-words.ts'
 import type { PidFile } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Route, wrapped } from './command.ts'
-import { changeHost } from './host.ts'
+import { changeService } from './host.ts'
 import type { Actions, MemberAction } from './model.ts'
 
 /** The file may rightly name a wrapper of the server, or a server that the survey cannot see. */
@@ -28,7 +28,7 @@ export function withPidFileGuard(
   const { path, pid } = pidFile
   const guarded = (action: MemberAction | undefined) =>
     wrapped(action, `first removes ${path}, which names another program, process ${pid}`, async (inner, signal) => {
-      const removal = changeHost(route, `remove ${path}`, [call('remove_pid_file', path, pid!)], { signal })
+      const removal = changeService(route, `remove ${path}`, [call('remove_pid_file', path, pid!)], { signal })
       await (isRequired ? removal : removal.catch(nullOnFailure))
       await inner()
     })

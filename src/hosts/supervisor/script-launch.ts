@@ -1,10 +1,12 @@
 /* Finds the account and the environment with which a server's launcher was called. */
+
 import { attempt } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
+import type { HostOutput } from '../run-script.ts'
 import type { Survey } from '../survey/model.ts'
 import { callerEnvironment, type Environment, parseEnvironment } from './caller-environment.ts'
 import type { Route } from './command.ts'
-import { askHost, type HostOutput } from './host.ts'
+import { askHost } from './host.ts'
 
 /**
  * How a launcher was called. A stop saves it in a note on the host, as JSON after a line with the path of the

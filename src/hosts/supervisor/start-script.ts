@@ -10,7 +10,7 @@ import type { Launcher } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { environmentText } from './caller-environment.ts'
 import type { Route } from './command.ts'
-import { askHost, changeHost } from './host.ts'
+import { askHost, changeService } from './host.ts'
 import type { Actions } from './model.ts'
 import { noteOf, type ScriptLaunch } from './script-launch.ts'
 
@@ -82,14 +82,14 @@ export function scriptActions(
       `${call('terminate', process.pid)} || exit`,
       pidFile === undefined ? ':' : `${call('remove_pid_file', pidFile.path, process.pid)} || :`,
     ]
-    await changeHost(route, `end process ${process.pid}`, lines, { signal, input: startsAgain ? note : undefined })
+    await changeService(route, `end process ${process.pid}`, lines, { signal, input: startsAgain ? note : undefined })
   }
 
   async function start(signal: AbortSignal): Promise<void> {
     const input = environmentText(environment)
     const line = call('launch', uid, gid, groups, cwd, umask, openFiles ?? '', ...command)
     const lines = [findNote, `head -c ${Buffer.byteLength(input)} | ${line} || exit`, 'rm -f "$note"']
-    await changeHost(route, `run ${call(...command)}`, lines, { signal, input })
+    await changeService(route, `run ${call(...command)}`, lines, { signal, input })
   }
 
   return {

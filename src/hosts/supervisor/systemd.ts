@@ -1,9 +1,11 @@
 /* A server that is a systemd service, whether zkops derives its commands or the inventory has them. */
+
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { call } from '../../support/shell-words.ts'
+import type { HostOutput } from '../run-script.ts'
 import { commandAction, type Route, wrapped } from './command.ts'
-import { askHost, type HostOutput } from './host.ts'
+import { askHost } from './host.ts'
 import type { Actions, MemberAction } from './model.ts'
 
 /** The properties that `describe_unit` prints. */

@@ -46,7 +46,7 @@ export async function surveyHost(executor: Executor, options: SurveyOptions): Pr
  */
 export function surveyScript(isContainer: boolean): string {
   const library = isContainer
-    ? ['processes', 'container'].map(packagedScript)
+    ? ['account', 'processes', 'container'].map(packagedScript)
     : [installationLibrary(), packagedScript('neighbours')]
   return [...library, packagedScript('survey')].join('\n')
 }

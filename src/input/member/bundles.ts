@@ -23,7 +23,7 @@ export async function completeCopy({ layout, remote }: MemberLocation, signal: A
   const { root, survey, server, mirror } = remote
   const dataDir = layout.dataDir.value.slice(root.length)
   const dataLogDir = layout.dataLogDir.value.slice(root.length)
-  const host = { executor: server, dataDir, dataLogDir }
+  const host = { executor: server, dataDir, dataLogDir, user: survey.user }
   const files = await inspectHost(host, signal).catch((error) => Promise.reject(asUnreachable(error)))
   const fingerprint = matchesListing(files, remote) ? files.fingerprint : STALE_FINGERPRINT
   const copy = { root, host, survey, files: { ...files, fingerprint } }

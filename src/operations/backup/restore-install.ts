@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { onEach } from '../../change/install/site.ts'
-import { ENTER_STAGE, stageFiles } from '../../change/install/stage.ts'
+import { stageFiles } from '../../change/install/stage.ts'
 import { releaseOf } from '../../config/release.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
 import { flagOf, type RequiredProperty } from '../../datadir/write/server-needs.ts'
@@ -95,7 +95,7 @@ async function planInstall(
     stagedBytes: treeBytes,
     stage: (leasedSites) => writeAndUpload({ parts, snapshotPath, isEnsemble, membership }, leasedSites, work.signal),
     // These shell steps run on each member: they set its old data aside, and install the staged tree.
-    put: () => [ENTER_STAGE, 'set_aside', 'put_tree link_or_copy'],
+    put: () => ['enter_stage', 'set_aside', 'put_tree link_or_copy'],
   }
   return replaceData(members, replacement, work)
 }

@@ -9,14 +9,13 @@ import { CONTINUED, type Job, type Phase, phase } from '../../change/install/job
 import { type ServerWork, stillRuns } from '../../change/install/servers.ts'
 import { onEach, runSwap, siteName, sitesName } from '../../change/install/site.ts'
 import { newStore } from '../../change/member/edits.ts'
-import { nearestEntry } from '../../change/member/host-files.ts'
 import { withLease } from '../../change/member/lease.ts'
 import { restartedError } from '../../change/member/service.ts'
 import { type Check, LOSES_NOTHING } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
 import type { MemberSite } from './member-site.ts'
 import type { Members } from './members.ts'
-import { ownerNotes, ownerOf } from './owner.ts'
+import { ownerNotes } from './owner.ts'
 import { moveNotes, tryMoves } from './rehearse.ts'
 import type { Attempt } from './replace-attempt.ts'
 import type { Replacement } from './replacement.ts'
@@ -106,7 +105,7 @@ export class DataSwap {
       throw error
     }
     this.#hasMoved = true
-    await this.#runOnAll((site) => [...ownerOf(site), ...this.#replacement.put(site)])
+    await this.#runOnAll((site) => this.#replacement.put(site))
     await this.#requireStopped()
   }
 
@@ -177,8 +176,7 @@ function withLeases<T>(
   const directories = [...new Set([dataDir, dataLogDir])]
     .filter((root) => !files.entries.has(`${root}/version-2`))
     .flatMap((root) => newStore(root, { host: site, files, survey }))
-  const owner = directories.find(({ path }) => path === dataDir) ?? nearestEntry(files, dataDir)!
-  return withLease({ host: site, files, directories, owner }, kind, signal, ({ lease }) =>
+  return withLease({ host: site, files, directories }, kind, signal, ({ lease }) =>
     withLeases(others, kind, signal, (leased) => work([{ ...site, lease: lease! }, ...leased])),
   )
 }

@@ -24,9 +24,9 @@ import { verifyInstalled } from './verify.ts'
 const KIND = 'config generate'
 /**
  * Creates the file `initialize`, which lets a server without data vote once. install.sh creates it only on a host that
- * was never installed, but here all hosts are known to be empty. Copying myid gives it the right owner.
+ * was never installed, but here all hosts are known to be empty.
  */
-const FIRST_VOTE = '[ ! -e initialize ] || cp -pL "$data/myid" "$logs/initialize"'
+const FIRST_VOTE = '[ ! -e initialize ] || write_file "$logs/initialize" "$(server=; server_owner)" 640 </dev/null'
 
 /** After an interruption, a `retried` installation is done again, and a `continued` one only starts the servers. */
 type Attempt = 'first' | 'retried' | 'continued'

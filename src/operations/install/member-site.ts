@@ -32,7 +32,12 @@ export async function openSite(server: InventoryServer, work: ServerWork): Promi
   const { answer } = await queryServer({ executor }, work)
   const isChange = true
   const { survey, dataDir, dataLogDir } = await locateDirectories(executor, signal, isChange)
-  const site = { executor, dataDir: resolve('/', dataDir), dataLogDir: resolve('/', dataLogDir ?? dataDir) }
+  const site = {
+    executor,
+    dataDir: resolve('/', dataDir),
+    dataLogDir: resolve('/', dataLogDir ?? dataDir),
+    user: survey.user,
+  }
   const [files, pod] = await Promise.all([inspectHost(site, signal), podHold({ ...executor, ...site }, signal)])
   // Logs that stay behind would be replayed on top of the new tree.
   if (dataLogDir === null && !(await keepsLogsInDataDir(site, files, work))) {

@@ -1,17 +1,10 @@
 /* Decides who owns the files that replace a member's data. Pure. */
 import { siteName } from '../../change/install/site.ts'
-import { nearestEntry } from '../../change/member/host-files.ts'
 import { isAssumedRoot } from '../../datadir/access/server-user.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { MemberSite } from './member-site.ts'
-
-/** Sets `owner` for templates/exec/swap.sh to the server's user if root owns the volume, which the server writes through its group. */
-export function ownerOf({ files, dataDir, survey: { user } }: MemberSite): readonly string[] {
-  const { uid, gid } = nearestEntry(files, `${dataDir}/version-2`)!
-  return uid === 0 && user !== undefined ? [`owner=${user.uid}:${user.groups[0] ?? gid}`] : []
-}
 
 /** Root owns every new file system, which therefore does not show the server's user. */
 function isGuessed({ executor, dataDir, files, survey: { user } }: MemberSite): boolean {

@@ -1,23 +1,17 @@
 /* Runs commands and accesses files on a member's host: through the member's `exec`, or locally if it has none. */
 
-import { posix } from 'node:path'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { entersContainer } from '../../ensemble/command-routes.ts'
 import { type MemberHost, memberHost, SUDO_EXEC } from '../../hosts/member-host.ts'
+import { ownerLibrary } from '../../hosts/run-script.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { quoted } from '../../support/shell-words.ts'
+import { call, quoted } from '../../support/shell-words.ts'
 import type { RollEnv } from './work.ts'
 
 export function hostOf(member: RollMember, { actions, signal }: Pick<RollEnv, 'actions' | 'signal'>): MemberHost {
   const { exec, values } = actions.executor(actionMember(member), 'restart')
   return memberHost(exec, values, signal)
-}
-
-/** Runs a shell command on a member and returns its standard output. Throws `stopped.command`, `refused.executor`. */
-export async function runOnMember(member: RollMember, command: string, env: RollEnv): Promise<Buffer> {
-  const { exitCode, stdout, problem } = await hostOf(member, env).run(command)
-  if (exitCode === 0) return stdout
-  throw new ZkopsError('stopped.command', `a command failed on ${member.name}: ${problem || `exit code ${exitCode}`}`)
 }
 
 /** Reads any file of a member. Throws `stopped.command`, `refused.executor`. */
@@ -39,20 +33,21 @@ export function accessAdvice(exec: string | null): string {
   return "Give the container's user access to it, or run exec as its owner, as with docker exec --user"
 }
 
-/**
- * A script that atomically replaces a file with its standard input, provided that the content is received in full. For
- * a file that does not exist yet, pass `permissionsScript`, which sets the owner and mode of the temporary file "$new".
- */
-export const replaceScript = (file: string, { length }: Uint8Array, permissionsScript?: string): string =>
-  [
-    'set -e',
-    ...(permissionsScript === undefined ? [] : [`(umask 022; mkdir -p -- ${quoted(posix.dirname(file))})`]),
-    `file=$(readlink -f -- ${quoted(file)})`,
-    'new=$(mktemp "$file.XXXXXX")',
-    `trap 'rm -f -- "$new"' EXIT`,
-    permissionsScript ?? 'cp -p -- "$file" "$new"',
-    'cat > "$new"',
-    `if [ "$(wc -c < "$new")" -ne ${length} ]; then echo "the new file arrived incomplete" >&2; exit 1; fi`,
-    'sync "$new" 2>/dev/null || sync',
-    'mv -f -- "$new" "$file"',
-  ].join('\n')
+/** Refuses a file that `write_file` of templates/exec/owner.sh could not replace. Throws the failures of `exec`. */
+export async function unwritableRefusal(member: RollMember, file: string, env: RollEnv): Promise<Refusal | null> {
+  const { exitCode, stdout } = await hostOf(member, env).run(`${ownerLibrary()}\n${call('may_write', file)}`)
+  if (exitCode === 0) return null
+  const { exec } = env.actions.executor(actionMember(member), 'restart')
+  const why = `cannot replace ${file} of ${member.name}: ${whyUnwritable(stdout.toString().trim(), exec)}`
+  return refusal('not-writable', why, { server: member.id, file })
+}
+
+/** `control` is "UID PATH": the user who controls the path in root's place. It is empty if the caller acts as itself. */
+export function whyUnwritable(control: string, exec: string | null): string {
+  const [, uid, path] = /^(\d+) (.*)/.exec(control) ?? []
+  if (path === undefined) {
+    return `its directory is not writable. ${exec === null ? 'Run zkops as its owner' : accessAdvice(exec)}`
+  }
+  const cause = `${path} belongs to uid ${uid}, who cannot write where it leads, so root does not either`
+  return `${cause}. If it is a link that you have made, run on that host: sudo chown -h root ${quoted(path)}`
+}

@@ -14,8 +14,8 @@ import { serverFiles } from '../../sandbox/files.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
-import { quoted } from '../../support/shell-words.ts'
-import { hostOf, readMemberFile, replaceScript } from './host-access.ts'
+import { call, quoted } from '../../support/shell-words.ts'
+import { hostOf, readMemberFile } from './host-access.ts'
 import type { RollEnv } from './work.ts'
 
 export interface MemberConfig {
@@ -77,10 +77,14 @@ export async function writeConfig(member: RollMember, bytes: Uint8Array, env: Ro
   if (!keysOf(bytes).has('dataDir')) {
     throw new ZkopsError('refused.config', `${errorPrefix}: the new file has no dataDir`, { file })
   }
-  if (!isLocal) {
-    const { exitCode, problem } = await hostOf(member, env).run(replaceScript(file, bytes), bytes)
-    if (exitCode === 0) return
-    throw new ZkopsError('stopped.command', `${errorPrefix}: ${problem}`, { file })
+  // Root needs the script on this host too, because it writes as the user who controls the path.
+  if (!isLocal || process.geteuid?.() === 0) {
+    await hostOf(member, env).change(
+      `replace ${file} of ${member.name}`,
+      call('write_file', file, '', '', bytes.length),
+      bytes,
+    )
+    return
   }
   // Replace the target of a symbolic link, not the link itself.
   const realFile = await realpath(file)

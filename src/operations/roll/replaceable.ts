@@ -13,7 +13,7 @@ import type { Finding } from '../../support/finding.ts'
 import { isSecretName } from '../../support/secrets.ts'
 import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
 import { rollFinding } from './findings.ts'
-import { accessAdvice, hostOf } from './host-access.ts'
+import { hostOf, unwritableRefusal } from './host-access.ts'
 import type { RollEnv } from './work.ts'
 
 /** A restart through Kubernetes or OpenShift, or a command that removes a Docker or Podman container. */
@@ -103,10 +103,8 @@ async function replaceRefusal(
     return refusal('regenerated', why, draft)
   }
   if (stdinFault !== undefined) return refusal('executor', `cannot replace ${subject}: ${stdinFault.why}`, draft)
-  if (factOf(facts, 'writable') === undefined) {
-    const fix = exec === null ? 'Run zkops as its owner' : accessAdvice(exec)
-    return refusal('not-writable', `cannot replace ${subject}: its directory is not writable. ${fix}`, draft)
-  }
+  const unwritable = await unwritableRefusal(member, draft.file, rollEnv)
+  if (unwritable !== null) return unwritable
   // A local file must belong to this member, so its myid is read. With an exec, the executor check has done that.
   const dataDir = exec === null ? keysOf(draft.before).get('dataDir') : undefined
   const id = dataDir === undefined ? undefined : await readMyId(hostOf(member, rollEnv), dataDir)

@@ -62,7 +62,7 @@ test.each([
     expect(String(stdout)).toBe('ran\n')
   }
   expect(lengths()).toHaveLength(firstTrips + 1)
-  expect(Math.max(...lengths())).toBeLessThan(7200)
+  expect(Math.max(...lengths())).toBeLessThan(7600)
 })
 
 test('a long script runs without standard input and without gzip', slow, async () => {

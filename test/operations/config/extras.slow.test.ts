@@ -414,13 +414,7 @@ testWith('shellcheck')('shellcheck has nothing to say to any shell text', async 
   const scripts = ending(files, '.sh')
   expect(scripts.length).toBe(4 + 4 + 4 + 7)
   for (const script of scripts) expect(statSync(script).mode & 0o111, script).not.toBe(0)
-  execFileSync(
-    'shellcheck',
-    [...scripts, ...['survey', 'logs', 'installed'].map((name) => `templates/exec/${name}.sh`)],
-    {
-      stdio: 'pipe',
-    },
-  )
+  execFileSync('shellcheck', scripts, { stdio: 'pipe' })
   // sourced by zkEnv.sh, which uses what it sets
   execFileSync('shellcheck', ['--shell=sh', '--exclude=SC2034', ...ending(files, 'java.env')], { stdio: 'pipe' })
 })

@@ -4,7 +4,10 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { inventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { RELEASE_LINES } from '../../../src/config/release.ts'
+import { installScript } from '../../../src/operations/config/generate/service.ts'
 import { type JoinerOptions, planJoiner } from '../../../src/operations/config/joiner/joiner.ts'
+import { swapFunctions } from '../../../src/operations/config/joiner/service.ts'
+import { serviceFunctions } from '../../../src/operations/config/joiner/service-functions.ts'
 import { unitOf } from '../../../src/operations/config/joiner/unit-names.ts'
 import { lintConfigs } from '../../../src/operations/config/lint.ts'
 import { run } from '../../helpers/cli/run.ts'
@@ -351,5 +354,14 @@ ExecStart=/srv/zk/bin/zkServer.sh start-foreground /srv/conf/zoo.cfg
     write('zoo.cfg', STATIC)
     await codes()
     expect(await run('shellcheck', [join(root, 'out/install.sh')])).toMatchObject({ exitCode: 0, stdout: '' })
+  })
+
+  testWith('shellcheck')('so does a restored server', { tags: ['slow'] }, async () => {
+    const copy = { isCopied: false, memberOf: [], groups: [], files: [], directories: [], confFiles: [] }
+    const paths = { confDir: '/conf', dataDir: '/data', logDir: '/logs', confFiles: 'zoo.cfg java.env' }
+    const values = { ...paths, id: '1', unit: 'zk.service', user: 'zk', bundle: 'b', hasOwnSettings: 'true' }
+    const functions = { service: serviceFunctions(copy, 'zoo.cfg', []), swap: swapFunctions() }
+    write('install.sh', installScript('config/install-restored.sh', { ...values, ...functions }))
+    expect(await run('shellcheck', [join(root, 'install.sh')])).toMatchObject({ exitCode: 0, stdout: '' })
   })
 })

@@ -4,6 +4,7 @@ import type { SiteFile } from '../../../change/install/stage.ts'
 import type { ServerLine } from '../../../config/ensemble.ts'
 import type { JoinerPaths } from '../../../config/joiner/inputs.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
+import { ownerLibrary } from '../../../hosts/run-script.ts'
 import type { HostRequest } from '../../../hosts/survey/new-host.ts'
 import { packagedScript } from '../../../net/remote/script.ts'
 import { rendered } from './templates.ts'
@@ -99,6 +100,6 @@ export function plainRequirements(launcher: string | undefined, java: string | u
 }
 
 export function installScript(template: string, values: Readonly<Record<string, string>>): string {
-  const functions = [rendered('config/install-functions.sh', {}), packagedScript('existing')]
+  const functions = [ownerLibrary(), rendered('config/install-functions.sh', {}), packagedScript('existing')]
   return rendered(template, { ...values, functions: functions.join('\n').trimEnd() })
 }

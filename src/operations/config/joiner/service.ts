@@ -78,6 +78,8 @@ function destinationsOf(confPaths: ReadonlyMap<string, string>, copy: ServiceCop
   return destinations
 }
 
+export const swapFunctions = (): string => ['data', 'swap'].map(packagedScript).join('').trimEnd()
+
 function renderScript(
   { own, files }: Pick<GeneratedJoiner, 'own' | 'files'>,
   target: ServiceTarget,
@@ -87,7 +89,7 @@ function renderScript(
 ): string {
   const { confDir, dataDir, logDir, unit } = target
   const hasOwnSettings = String(inputs.hasOwnSettings ?? false)
-  const restoreValues = bundle === undefined ? {} : { bundle, hasOwnSettings, swap: packagedScript('swap').trimEnd() }
+  const restoreValues = bundle === undefined ? {} : { bundle, hasOwnSettings, swap: swapFunctions() }
   const template = bundle === undefined ? 'config/install-joiner.sh' : 'config/install-restored.sh'
   return installScript(template, {
     ...restoreValues,

@@ -4,13 +4,14 @@ import { missingStores } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { isInQuorum } from '../../../net/observe/model.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
-import { ZkopsError } from '../../../support/errors.ts'
-import { quoted } from '../../../support/shell-words.ts'
+import { call, quoted } from '../../../support/shell-words.ts'
 import { hostOf } from './members.ts'
 
 interface MissingPath {
   readonly path: string
   readonly command: string
+  /** The line of a file. A directory has none. */
+  readonly content?: string
 }
 
 /** Lists the deleted directories and the myid file, parents first, each with the shell command that creates it. */
@@ -26,7 +27,7 @@ export function missingPaths(member: RunningMember): readonly MissingPath[] {
   // `usedDirectories` is undefined if the directories of the server cannot be seen.
   const lacksMyid = usedDirectories !== undefined && myid?.status === 'missing'
   if (!lacksMyid || !isInQuorum(member) || !isIdConfirmed) return directories
-  return [...directories, { path: myid.path, command: `echo ${id} >${quoted(myid.path)}` }]
+  return [...directories, { path: myid.path, command: `echo ${id} >${quoted(myid.path)}`, content: String(id) }]
 }
 
 /** Only root and the server's user can create a directory that the server may write to, so others are refused. */
@@ -46,13 +47,13 @@ export async function callerUidOn(member: RunningMember, signal: AbortSignal): P
 
 /** Creates the deleted directories and myid again, and overwrites nothing. Throws `stopped.command`. */
 export async function createMissing(member: RunningMember, signal: AbortSignal): Promise<void> {
-  const serverUid = member.survey!.process!.uid!
-  const commands = missingPaths(member).flatMap(({ path, command }) => [
-    command,
-    `chown -h ${serverUid} ${quoted(path)}`,
-  ])
-  // `set -C` makes the redirection fail if myid exists by now.
-  const { exitCode, problem } = await hostOf(member, signal).run(`(umask 022 && set -C && ${commands.join(' && ')})`)
-  if (exitCode === 0) return
-  throw new ZkopsError('stopped.command', `cannot create the directories of server ${member.id}: ${problem}`)
+  const owner = String(member.survey!.process!.uid!)
+  const lines = missingPaths(member).map(({ path, content }) => {
+    const creation =
+      content === undefined
+        ? call('set_directory', path, owner, '750')
+        : `${call('echo', content)} | ${call('write_file', path, owner, '644')}`
+    return `[ -e ${quoted(path)} ] || ${creation}`
+  })
+  await hostOf(member, signal).change(`create the directories of server ${member.id}`, ['set -e', ...lines].join('\n'))
 }

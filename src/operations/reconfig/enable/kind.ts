@@ -11,7 +11,7 @@ import { NOTHING_TO_UNDO } from '../../../support/plan-phrases.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { configKind, resumedConfig } from '../../roll/config.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
-import { runOnMember } from '../../roll/host-access.ts'
+import { hostOf } from '../../roll/host-access.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from '../../roll/work.ts'
 import { linesOf } from '../current-state.ts'
 import { reconfigFinding } from '../findings.ts'
@@ -128,7 +128,7 @@ async function planMyid({ member, file }: MemberSurvey, env: RollEnv): Promise<M
   }
   const path = `${dataDir}/myid`
   const script = `if [ -e ${quoted(path)} ]; then head -n 1 ${quoted(path)}; elif [ -w ${quoted(dataDir)} ]; then echo missing; else echo denied; fi`
-  const output = String(await runOnMember(member, script, env)).trim()
+  const output = (await hostOf(member, env).run(script)).stdout.toString().trim()
   if (output === 'missing') return { create: path }
   if (output === 'denied') return refuse(`cannot create ${path}: the directory is not writable through "exec"`)
   if (output === String(member.id)) return {}
@@ -140,7 +140,8 @@ async function planMyid({ member, file }: MemberSurvey, env: RollEnv): Promise<M
 /** Creates the file atomically, and leaves an existing one unchanged. */
 async function createMyid(member: RollMember, path: string, env: RollEnv): Promise<void> {
   const file = quoted(path)
-  const temporary = quoted(`${path}.zkops`)
-  const write = `echo ${member.id} >${temporary} && chmod 644 ${temporary} && sync && mv -- ${temporary} ${file}`
-  await runOnMember(member, `[ -e ${file} ] || (${write})`, env)
+  await hostOf(member, env).change(
+    `create ${path} of ${member.name}`,
+    `[ -e ${file} ] || echo ${member.id} | write_file ${file} "" 644`,
+  )
 }

@@ -6,8 +6,8 @@
 import type { RollMember } from '../../../change/restart/view.ts'
 import { readText } from '../../../hosts/launcher/read-text.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { quoted } from '../../../support/shell-words.ts'
-import { hostOf, replaceScript } from '../host-access.ts'
+import { call, quoted } from '../../../support/shell-words.ts'
+import { hostOf } from '../host-access.ts'
 import { configOf } from '../member-config.ts'
 import type { RollEnv } from '../work.ts'
 import { routeOf } from './draft.ts'
@@ -25,10 +25,8 @@ export async function installFlags(
   side: 'before' | 'after',
   env: RollEnv,
 ): Promise<void> {
-  const run = async (action: string, script: string, input?: Uint8Array): Promise<void> => {
-    const { exitCode, problem } = await hostOf(member, env).run(script, input)
-    if (exitCode !== 0) throw new ZkopsError('stopped.command', `cannot ${action} of ${member.name}: ${problem}`)
-  }
+  const run = (action: string, script: string, input?: Uint8Array): Promise<unknown> =>
+    hostOf(member, env).change(`${action} of ${member.name}`, script, input)
   const { files } = draft[side]
   // A text of null stands for a file that does not exist, both in the draft and on the member.
   for (const [path, text] of Object.entries(files)) {
@@ -45,9 +43,8 @@ export async function installFlags(
       continue
     }
     const bytes = Buffer.from(text, 'latin1')
-    const permissionsSetup =
-      currentText === null ? permissionsScript(path, (await configOf(member, env)).file) : undefined
-    await run(`replace ${path}`, replaceScript(path, bytes, permissionsSetup), bytes)
+    const attributes = currentText === null ? newAttributes(path, (await configOf(member, env)).file) : '"" ""'
+    await run(`replace ${path}`, `${call('write_file', path)} ${attributes} ${bytes.length}`, bytes)
   }
 
   if (draft.unit === undefined) return
@@ -59,13 +56,14 @@ export async function installFlags(
 
 /** Removes the file, and also the directory of a systemd drop-in if that is then empty. */
 const removeScript = (path: string): string =>
-  `file=${quoted(path)}; rm -f -- "$file" && case $file in /etc/systemd/*.d/*) rmdir -- "\${file%/*}" 2>/dev/null || : ;; esac`
+  `file=${quoted(path)}; remove_file "$file" && case $file in /etc/systemd/*.d/*) rmdir -- "\${file%/*}" 2>/dev/null || : ;; esac`
 
 /**
- * Sets the permissions of "$new", the temporary file of `replaceScript`. A unit file is world-readable. Any other file
- * gets the owner and the readers of zoo.cfg, and only its owner may write it, because the launcher runs it.
+ * The owner and the mode of a new file, as shell words. A unit file is world-readable. Any other file gets the owner and
+ * the readers of zoo.cfg, and only its owner may write it, because the launcher runs it.
  */
-function permissionsScript(path: string, config: string): string {
-  if (isUnitFile(path)) return 'chmod 644 "$new"'
-  return `cp -p -- ${quoted(config)} "$new"; chmod go-w "$new"`
+function newAttributes(path: string, config: string): string {
+  if (isUnitFile(path)) return '"" 644'
+  const ofConfig = (format: string): string => `$(${call('stat', '-L', '-c', format, '--', config)})`
+  return `"${ofConfig('%u:%g')}" "$(printf %o $((0${ofConfig('%a')} & 0755)))"`
 }

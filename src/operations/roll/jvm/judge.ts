@@ -8,7 +8,7 @@ import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { call } from '../../../support/shell-words.ts'
 import { rollFinding } from '../findings.ts'
-import { accessAdvice } from '../host-access.ts'
+import { accessAdvice, unwritableRefusal } from '../host-access.ts'
 import type { RollEnv } from '../work.ts'
 import { type PlannedFlags, routeOf } from './draft.ts'
 import { plannedHeapProblem } from './heap.ts'
@@ -23,13 +23,17 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
   const { id, name } = member
   const route = routeOf(member, env)
   const paths = Object.keys(draft.after.files)
-  const script = [memoryScript(pid), 'section denied', ...paths.map(accessScript)]
+  const script = [memoryScript(pid), 'section denied', ...paths.map(ownerScript)]
   const output = await askHost(route, script, { signal: env.signal })
   const refuse = (refused: Refusal): Judgement => ({ refused, findings: [] })
   const [denied] = output.lines('denied')
   if (denied !== undefined) {
     const why = `cannot replace ${denied} of ${name}: permission denied. ${accessAdvice(route.executor.exec)}`
     return refuse(refusal('not-writable', why, { server: id, file: denied }))
+  }
+  for (const path of paths) {
+    const unwritable = await unwritableRefusal(member, path, env)
+    if (unwritable !== null) return refuse(unwritable)
   }
   // An undo restores saved files, which are not judged again.
   if (next === undefined) return { refused: null, findings: [] }
@@ -69,14 +73,10 @@ function lowestLimit(lines: readonly string[]): number | undefined {
   return limits.filter(Number.isFinite).sort((a, b) => a - b)[0]
 }
 
-/** Prints the path if the file cannot be replaced. A directory that does not exist yet is created in its parent. */
-function accessScript(path: string): string {
-  const isRoot = '[ "$(id -u)" = 0 ]'
-  // systemd reloads a unit only for root.
-  const mayReplace = isUnitFile(path) ? isRoot : `{ [ ! -e "$file" ] || [ -O "$file" ] || ${isRoot}; }`
-  return `file=$(${call('readlink', '-m', '--', path)}); directory=\${file%/*}
-[ -d "$directory" ] || directory=\${directory%/*}
-[ -w "$directory" ] && ${mayReplace} || ${call('echo', path)}`
+/** Prints the path if the caller could not keep the file's owner, or reload its unit. Root can do both. */
+function ownerScript(path: string): string {
+  const isOwn = isUnitFile(path) ? 'false' : `${call('test', '!', '-e', path)} || ${call('test', '-O', path)}`
+  return `[ "$(id -u)" = 0 ] || ${isOwn} || ${call('echo', path)}`
 }
 
 function secretFindings({ draft }: PlannedFlags): Finding[] {

@@ -1,6 +1,7 @@
 /* Finds the cron jobs and systemd timers among the generated files, and prepares them for installation. */
 
 import { posix } from 'node:path'
+import { ownerLibrary } from '../../../../hosts/run-script.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
@@ -29,7 +30,10 @@ export function withJobInstallers(files: readonly NewFile[], mailTo: string | un
   const directories = new Set(jobsIn(files).map(({ name }) => posix.dirname(name)))
   return [
     ...files.map((file) => (isCronFile(file) ? { ...file, text: withRecipient(file.text, mailTo) } : file)),
-    ...[...directories].map((directory) => ({ name: `${directory}/${SCRIPT}`, text: rendered(`cron/${SCRIPT}`, {}) })),
+    ...[...directories].map((directory) => ({
+      name: `${directory}/${SCRIPT}`,
+      text: rendered(`cron/${SCRIPT}`, { functions: ownerLibrary().trimEnd() }),
+    })),
   ]
 }
 
