@@ -1,5 +1,6 @@
 /* The deployment and the states that a seed of the agreement test selects. */
 import { CLIENT_PORTS } from '../helpers/hosts/client-tls.ts'
+import { type Route, routeOf } from '../helpers/hosts/route.ts'
 import { DAMAGE, type Damage, type DamageName } from './damage.ts'
 import { Dice } from './dice.ts'
 import { isSingle, type Layout } from './layout.ts'
@@ -12,6 +13,8 @@ export interface DamageStep {
 
 export interface AgreementPlan extends Layout {
   readonly seed: number
+  /** On a member, zkops cannot restart the others, so the questions need an inventory or an address. */
+  readonly route: Pick<Route, 'via' | 'entry'>
   /** These steps come before the states. */
   readonly damage: readonly DamageStep[]
   /**
@@ -33,7 +36,8 @@ const STATES_PER_RUN = 4
 export function agreementPlanOf(seed: number): AgreementPlan {
   const dice = new Dice(seed)
   const layout = layoutOf(dice)
-  return { seed, ...layout, damage: damageOf(dice, layout), states: statesOf(dice, layout) }
+  const { via, entry } = routeOf(seed, isSingle(layout) ? 1 : 3, ['inventory', 'address'])
+  return { seed, ...layout, route: { via, entry }, damage: damageOf(dice, layout), states: statesOf(dice, layout) }
 }
 
 function layoutOf(dice: Dice): Layout {

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { BY_INVENTORY } from '../helpers/hosts/route.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'
 import { runAgreement } from './agreement.ts'
 import { type AgreementPlan, agreementPlanOf } from './agreement-plan.ts'
 import { PLAIN_LAYOUT } from './layout.ts'
 
-const PLAIN: AgreementPlan = { ...PLAIN_LAYOUT, seed: 0, damage: [], states: [] }
+const PLAIN: AgreementPlan = { ...PLAIN_LAYOUT, seed: 0, route: BY_INVENTORY, damage: [], states: [] }
 
 /** This state needs neither TLS nor a timeout. */
 const SAMPLE: Readonly<Record<string, AgreementPlan>> = {
@@ -23,6 +24,13 @@ const REGRESSIONS: Readonly<Record<string, AgreementPlan>> = {
     ],
   },
   'a valid state of a standalone server': { ...PLAIN, topology: 'standalone', states: ['a new setting on disk'] },
+  'an invalid value and a deleted log, through an address': {
+    ...PLAIN,
+    route: { via: 'address', entry: 1 },
+    reconfig: true,
+    damage: [{ name: 'the newest log deleted', on: 'a follower' }],
+    states: ['zoo.cfg with an invalid value', 'a new setting on disk'],
+  },
   'expired certificates': { ...PLAIN, quorumTls: true, states: ['expired certificates in all members'] },
   'certificates, disks and other data': {
     ...PLAIN,
@@ -45,7 +53,10 @@ const REGRESSIONS: Readonly<Record<string, AgreementPlan>> = {
     states: ['zoo.cfg with servers that do not run yet'],
   },
   ...Object.fromEntries(
-    [2, 9, 15].map((seed) => [`the damage of seed ${seed}`, { ...agreementPlanOf(seed), states: [] }]),
+    [2, 9, 15].map((seed) => [
+      `the damage of seed ${seed}`,
+      { ...agreementPlanOf(seed), route: BY_INVENTORY, states: [] },
+    ]),
   ),
 }
 

@@ -3,8 +3,10 @@
  * runs are asked about each. Then a restart shows which state it was. The commands must agree with that and each other.
  */
 
+import { startBystander } from '../helpers/hosts/bystander.ts'
 import type { HostEnsemble } from '../helpers/hosts/ensemble.ts'
 import type { Heal } from '../helpers/hosts/host.ts'
+import { placeInventory } from '../helpers/hosts/route.ts'
 import { until, within } from '../helpers/hosts/until.ts'
 import type { Witness } from '../helpers/hosts/witness.ts'
 import { type AgreementPlan, type DamageStep, WITHOUT_SERVERS } from './agreement-plan.ts'
@@ -48,10 +50,12 @@ export async function runAgreement(
   let transcript = ''
   let trial: Trial | undefined
   try {
+    const bystander = plan.route.via === 'address' ? await startBystander(ensemble.network, ensemble.ids) : undefined
+    if (bystander !== undefined) await placeInventory(ensemble.operator, 'address', bystander)
     for (const step of [...plan.damage, ...plan.states]) {
       await trial?.recover()
       await allPortsWork(testbed)
-      trial = await (typeof step === 'string' ? tryState(testbed, step) : tryDamage(testbed, step))
+      trial = await (typeof step === 'string' ? tryState(testbed, plan, step) : tryDamage(testbed, plan, step))
       const { state, witnessed, answers, brokenRules } = trial
       const found = brokenRules.map((text) => `${state}, but ${text}`)
       violations.push(...found)
@@ -59,6 +63,7 @@ export async function runAgreement(
       transcript += found.map((text) => `FAILED: ${text}\n`).join('')
       record?.(transcript)
     }
+    violations.push(...((await bystander?.disturbances()) ?? []).map((text) => `the bystander was disturbed: ${text}`))
   } catch (error) {
     violations.push(`harness: ${(error as Error).message}`)
     for (const id of ensemble.ids) transcript += `== log of server ${id}\n${await ensemble.log(id).catch(String)}`
@@ -73,7 +78,7 @@ async function votersOf({ layout, ensemble }: Testbed): Promise<readonly number[
   return [...[1, 2, 3].filter((id) => id !== leader), leader]
 }
 
-async function tryDamage(testbed: Testbed, { name, on }: DamageStep): Promise<Trial> {
+async function tryDamage(testbed: Testbed, plan: AgreementPlan, { name, on }: DamageStep): Promise<Trial> {
   const { layout, ensemble } = testbed
   const { kind } = DAMAGE[name]
   await prepareDamage(testbed, name)
@@ -81,7 +86,7 @@ async function tryDamage(testbed: Testbed, { name, on }: DamageStep): Promise<Tr
   const ids = on === 'all members' ? ensemble.ids : [id]
   const heal = await applyDamage(testbed, name, ids)
   const unusable = await unusablePorts(testbed, ensemble.ids)
-  const answers = await askAll(ensemble, damageQuestions(layout, id, kind))
+  const answers = await askAll(ensemble, plan, damageQuestions(layout, id, kind))
   const aftermath = kind === 'firewall' ? [] : await crash(testbed, ids)
   return {
     state: `${ids.length > 1 ? 'every server' : `server ${id}`} has ${name}`,
@@ -92,13 +97,13 @@ async function tryDamage(testbed: Testbed, { name, on }: DamageStep): Promise<Tr
   }
 }
 
-async function tryState(testbed: Testbed, name: AgreementPlan['states'][number]): Promise<Trial> {
+async function tryState(testbed: Testbed, plan: AgreementPlan, name: AgreementPlan['states'][number]): Promise<Trial> {
   const { layout, ensemble, witness, authority } = testbed
   const [id, other] = (await votersOf(testbed)) as [number, number?]
   const scene = { ensemble, servers: ensemble.ids, authority }
   const heal = await (name === 'other data' ? giveOtherData(ensemble, witness, id) : applyState(name, id, scene))
   const truth: Truth = name === 'other data' ? OTHER_DATA : STATES[name]
-  const answers = await askAll(ensemble, stateQuestions(layout, id, other))
+  const answers = await askAll(ensemble, plan, stateQuestions(layout, id, other))
   const works = ['nothing', 'its next connection', 'a membership change'].includes(truth.harms)
   const failure = await restartFailure(testbed, id, works)
   if (works !== (failure === undefined)) throw new Error(`with ${name}, server ${id} ${failure ?? 'serves'}`)

@@ -1,7 +1,9 @@
 /* What the reading commands and dry runs say about a state, and the rules by which they must agree. */
 import type { HostEnsemble } from '../helpers/hosts/ensemble.ts'
+import { sshAddress } from '../helpers/hosts/route.ts'
+import type { AgreementPlan } from './agreement-plan.ts'
 import type { Damage } from './damage.ts'
-import { isSingle, type Layout } from './layout.ts'
+import { connectionFlagsOf, isSingle, type Layout } from './layout.ts'
 import type { Harm, State } from './states.ts'
 
 interface Finding {
@@ -27,6 +29,7 @@ type Question = readonly [Answer['kind'], string | false]
 export const UNRELATED =
   /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|clock|swap|lag)|^config\.super-digest|two-voters|one-voter|\.downtime$|not-quiet|not-compared/
 export const REFUSED = 5
+const LOGIN = '--auth-user super --password-file super.password'
 /** Without a state of its own, each check would report the restarts of the test. */
 const HEALTH_CHECK = 'health check --state "$(mktemp -d)/state.json"'
 
@@ -36,7 +39,7 @@ function restartsOf(layout: Layout, id: number): readonly Question[] {
   return [
     ['restart', `roll restart ${flags}`],
     ['restart', `roll config --set snapCount=90000 ${flags}`],
-    ['restart', canEnable && 'reconfig enable --auth-user super --password-file super.password --dry-run'],
+    ['restart', canEnable && `reconfig enable ${LOGIN} --dry-run`],
   ]
 }
 
@@ -46,7 +49,7 @@ export function stateQuestions(layout: Layout, id: number, other: number | undef
   return [
     ['report', HEALTH_CHECK],
     ['report', !isSingle(layout) && 'health network'],
-    ['report', layout.quorumTls && 'health certs --ensemble prod'],
+    ['report', layout.quorumTls && 'health certs'],
     ['report', !isSingle(layout) && 'ensemble divergence'],
     ...restartsOf(layout, id),
     ['membership change', canRemove && `reconfig remove ${other} --accept two-voters --dry-run`],
@@ -56,17 +59,28 @@ export function stateQuestions(layout: Layout, id: number, other: number | undef
 export function damageQuestions(layout: Layout, id: number, kind: Damage['kind']): readonly Question[] {
   return [
     ['report', HEALTH_CHECK],
-    ['report', 'diagnose --collect --ensemble prod'],
-    ['report', kind === 'deletion' && `data doctor --ensemble prod --member ${id}`],
+    ['report', 'diagnose --collect'],
+    ['report', kind === 'deletion' && `data doctor --member ${id}`],
     ...(kind === 'firewall' ? [] : restartsOf(layout, id)),
   ]
 }
 
-export async function askAll(ensemble: HostEnsemble, questions: readonly Question[]): Promise<readonly Answer[]> {
+/** An address comes with flags for what an inventory says beyond the target. */
+function targetOf({ route, ...layout }: AgreementPlan, args: string): string {
+  if (route.via === 'inventory') return '--ensemble prod'
+  if (args.startsWith('data doctor')) return sshAddress(route.entry)
+  return `${sshAddress(route.entry)} ${connectionFlagsOf(layout)} ${layout.reconfig ? LOGIN : ''}`
+}
+
+export async function askAll(
+  ensemble: HostEnsemble,
+  plan: AgreementPlan,
+  questions: readonly Question[],
+): Promise<readonly Answer[]> {
   const answers: Answer[] = []
   for (const [kind, args] of questions) {
     if (args === false) continue
-    const { exitCode, stdout, stderr } = await ensemble.zkops(`${args} --json`)
+    const { exitCode, stdout, stderr } = await ensemble.zkops(`${args} ${targetOf(plan, args)} --json`)
     if (!stdout.startsWith('{')) throw new Error(`zkops ${args} exits with ${exitCode}: ${stderr}`)
     const { findings = [], refused, error } = JSON.parse(stdout)
     const refusal = refused ? `${refused.code}: ${refused.why}` : error && `${error.code}: ${error.message}`

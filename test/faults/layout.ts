@@ -53,6 +53,12 @@ export interface Testbed extends AsyncDisposable {
 export const isSingle = ({ topology }: Pick<Layout, 'topology'>): boolean =>
   topology === 'standalone' || topology === 'one voter'
 
+/** The flags for what the inventory says beyond the target. */
+export function connectionFlagsOf({ operatorTls }: Pick<Layout, 'operatorTls'>): string {
+  const tlsFlags = Object.entries(INVENTORY_TLS).map(([name, file]) => `--tls-${name} ${file}`)
+  return ['--timeout 20s', ...(operatorTls ? tlsFlags : [])].join(' ')
+}
+
 function optionsOf(layout: Layout, authority: OpensslCa): EnsembleOptions {
   const { zookeeper, topology, reconfig, clientPorts, operatorTls, dataLogDir } = layout
   const members = isSingle(layout) ? 1 : topology.startsWith('an observer') ? 4 : 3

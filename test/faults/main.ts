@@ -105,7 +105,9 @@ async function agreementRun(plan: AgreementPlan): Promise<AgreementResult> {
     violations.length === 0
       ? `${plan.damage.length + plan.states.length} states`
       : ['FAILED', ...violations].join('\n    ')
-  console.log(`seed ${plan.seed}, ${plan.topology} of ${plan.zookeeper}, ${seconds} s: ${verdict}`)
+  console.log(
+    `seed ${plan.seed}, by ${plan.route.via}, ${plan.topology} of ${plan.zookeeper}, ${seconds} s: ${verdict}`,
+  )
   return result
 }
 

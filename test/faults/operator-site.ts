@@ -1,11 +1,10 @@
 /* Where the servers of an operator run live: on hosts with systemd, in containers or in pods. */
 import { type Bystander, startBystander, startNeighbours } from '../helpers/hosts/bystander.ts'
-import { INVENTORY_TLS } from '../helpers/hosts/client-tls.ts'
 import { deployDocker, deployProject } from '../helpers/hosts/containers.ts'
 import { PACKAGE } from '../helpers/hosts/network.ts'
 import { placeInventory, type Route, sshAddress, type Terminal, terminalOn } from '../helpers/hosts/route.ts'
 import { deploy } from './deployment.ts'
-import { deployLayout, type Layout, type Testbed } from './layout.ts'
+import { connectionFlagsOf, deployLayout, type Layout, type Testbed } from './layout.ts'
 
 export const PLATFORMS = ['hosts', 'containers', 'pods'] as const
 
@@ -30,7 +29,6 @@ export interface Site extends Testbed {
 }
 
 const SHARED_SSH = 'ControlMaster auto\nControlPath /tmp/ssh-%h\nControlPersist yes\n'
-const TLS_FLAGS = Object.entries(INVENTORY_TLS).map(([name, file]) => `--tls-${name} ${file}`)
 
 /** `zkops` is the package directory of the build under test. */
 export async function deploySite(layout: SiteLayout, zkops = PACKAGE): Promise<Site> {
@@ -71,7 +69,7 @@ async function siteOf(testbed: Testbed, layout: SiteLayout): Promise<Site> {
     ...testbed,
     bystander,
     terminal: terminals[via],
-    connectionFlags: via === 'inventory' ? '' : ['--timeout 20s', ...(layout.operatorTls ? TLS_FLAGS : [])].join(' '),
+    connectionFlags: via === 'inventory' ? '' : connectionFlagsOf(layout),
     terminalOf: (id) => logins[id - 1]!,
     isRunning: async (id) => (await host(id).run(isActive)).exitCode === 0,
     // The stand-in for Docker stops a container with SIGKILL.

@@ -1,5 +1,6 @@
 /*
- * The changing commands on ensembles that others installed, with an inventory of only the hosts and `exec`, while a client writes.
+ * The changing commands on ensembles that others installed, while a client writes. The seed selects for each job
+ * an address, or an inventory of only the hosts and `exec`.
  * ZKOPS_TEST_PACKAGE selects the zkops. The full tier runs every job on every layout; select one with -t 'debian: restore'.
  */
 import { posix } from 'node:path'
@@ -10,13 +11,17 @@ import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deploymen
 import { LAYOUTS, type LayoutName, SITE_FLAG } from '../../helpers/hosts/deployments/layouts.ts'
 import { heapOf, type Services, servicesOf } from '../../helpers/hosts/deployments/services.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
+import { type Route, routeOf, sshAddress } from '../../helpers/hosts/route.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { startWitness, type Witness } from '../../helpers/hosts/witness.ts'
+import { SEED } from '../../helpers/runner/sample.ts'
 
 interface Scene {
   readonly ensemble: LayoutEnsemble
   readonly witness: Witness
-  /** Runs a command line as the operator, and expects its exit code. */
+  /** What a confirmation calls the ensemble. */
+  readonly name: string
+  /** Runs a command line as the operator, and expects its exit code. A zkops command gets the target of the route. */
   readonly type: (line: string, exitCode?: number) => Promise<string>
 }
 
@@ -50,12 +55,12 @@ async function crashAndRepair(scene: Scene): Promise<void> {
 }
 
 /** The restore keeps every write from before the backup, and drops every later one. */
-async function restore({ ensemble, witness, type }: Scene): Promise<void> {
+async function restore({ ensemble, witness, name, type }: Scene): Promise<void> {
   const earlier = witness.names()
   await type('zkops backup create --repo backups')
   expect(await witness.writes(60_000)).toBe(true)
   const later = witness.names().at(-1)
-  await type('zkops backup restore --ensemble prod --repo backups --install --execute --confirm prod')
+  await type(`zkops backup restore --repo backups --install --execute --confirm ${name}`)
   for (const id of ensemble.ids) {
     const { lost } = await witness.read(id)
     expect(lost).toContain(later)
@@ -126,15 +131,29 @@ function expectServer({ layout }: LayoutEnsemble, { servers }: Services, heap = 
   expect(heapOf(servers[0]!)).toBe(heap)
 }
 
-describeOnHosts('with only the hosts and exec', () => {
-  test.each(FULL ? ALL : SAMPLE)('%s: %s', async (name, jobName) => {
+/** The address has to replace the inventory, so a zkops.yaml that nothing can read takes its place. */
+async function operatorOf({ operator }: LayoutEnsemble, { via, entry }: Route): Promise<Pick<Scene, 'name' | 'type'>> {
+  const { type } = operatorShell(operator)
+  if (via === 'inventory') return { name: 'prod', type }
+  await operator.write('zkops.yaml', 'not an inventory', 'admin')
+  const withAddress = (line: string): string => line.replace(/^zkops \w+ \w+/, `$& ${sshAddress(entry)}`)
+  return { name: `zk${entry}`, type: (line, exitCode) => type(withAddress(line), exitCode) }
+}
+
+const CELLS = (FULL ? ALL : SAMPLE).map(([name, jobName], i) => {
+  const route = routeOf(SEED + i, 3, ['inventory', 'address'])
+  return [name, jobName, route.via, route] as const
+})
+
+describeOnHosts('with only the hosts and exec, or an address', () => {
+  test.each(CELLS)('%s: %s, by %s', async (name, jobName, _, route) => {
     const job: Job = JOBS[jobName]
     await using ensemble = await deployLayout(name, { reconfig: job.reconfig ?? false })
     const witness = await startWitness(ensemble.network, ensemble.ids)
     const before = new Map<number, Services>()
     for (const id of ensemble.ids) before.set(id, await servicesOf(ensemble.host(id)))
 
-    await job.run({ ensemble, witness, type: operatorShell(ensemble.operator).type })
+    await job.run({ ensemble, witness, ...(await operatorOf(ensemble, route)) })
 
     for (const id of new Set([...ensemble.ids, ...job.started])) {
       const after = await servicesOf(ensemble.host(id))
