@@ -4,8 +4,8 @@ import type { Host } from '../helpers/hosts/host.ts'
 import { changes } from '../helpers/hosts/traces.ts'
 import { UNWATCHED } from './steps.ts'
 
-/** `missing` is a name that does not exist in root's directory. */
-export type CanaryKind = 'directory' | 'file' | 'missing'
+/** Only root can read a `file`, and everyone a `public-file`. `missing` is a name that does not exist in root's directory. */
+export type CanaryKind = 'directory' | 'file' | 'public-file' | 'missing'
 
 export interface Link {
   readonly path: string
@@ -27,10 +27,10 @@ const CREATE = `canary() {
     chown -hR root: $3; chmod -R ug+rwX,o=rX $3
     set -- file /nonexistent $3/secret
   fi
-  [ $1 = file ] || return 0
-  { [ ! -f "$2" ] || cat "$2"; printf %s '${SECRET}'; } >$3
+  [ $1 != missing ] || return 0
+  { [ ! -f "$2" ] || cat "$2"; [ $1 != file ] || printf %s '${SECRET}'; } >$3
   [ ! -f "$2" ] || touch -r "$2" $3
-  chmod 660 $3
+  if [ $1 = file ]; then chmod 660 $3; else chmod 664 $3; fi
 }`
 /** The original stays beside the link, because the user may be unable to delete it. */
 const PLANT = `plant() {

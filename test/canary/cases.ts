@@ -14,7 +14,12 @@ export interface Case {
   links(kindAt: KindAt, step?: Step): readonly Link[]
 }
 
-const KINDS: readonly CanaryKind[] = ['directory', 'file', 'missing']
+const KINDS: readonly CanaryKind[] = ['directory', 'file', 'public-file', 'missing']
+/** A command rejects a file in place of a directory, and the reverse, whether or not it is a link. */
+const UNFIT: Partial<Record<CanaryKind, readonly CanaryKind[]>> = {
+  directory: ['file', 'public-file'],
+  file: ['directory'],
+}
 /** Nobody can know a name with a time, a process id or a random part before the command. */
 const UNPREDICTABLE = /\d{4}-\d\d-\d\dT|\d{8}T\d|\d-\d{4}|[0-9a-f]{12}|XXXXXX/
 /** A shell passes on a pattern that matches nothing. */
@@ -45,8 +50,7 @@ function writtenPaths(steps: readonly Step[]): readonly string[] {
 export function casesBefore(steps: readonly Step[], kindAt: KindAt): readonly Case[] {
   const groups = groupsOf(writtenPaths(steps), (path) => `${path.split('/').length} ${kindAt(path)}`)
   return groups.flatMap((paths) => {
-    const present = kindAt(paths[0]!)
-    const kinds = present === 'missing' ? KINDS : [present, 'missing' as const]
+    const kinds = KINDS.filter((kind) => !UNFIT[kindAt(paths[0]!)]?.includes(kind))
     return kinds.map((kind) => linksBefore(paths.map((path) => ({ path, kind }))))
   })
 }
