@@ -13,8 +13,8 @@ as_account() (
   [ "$(id -u)" = "$uid" ] || for switch in "setpriv --reuid $uid --regid ${groups%%,*} --groups ${groups#*,}" \
     "chroot --skip-chdir --userspec $uid:${groups%%,*} --groups ${groups#*,} /" "nsenter -S $uid -G ${groups%%,*}" ""; do
     [ -n "$switch" ] || { echo "cannot run a command as uid $uid" >&2; exit 126; }
-    ! env -i PATH="$PATH" $switch true 2>/dev/null || break
+    ! env -i PATH="$PATH:/usr/sbin" $switch true 2>/dev/null || break
   done
   [ -n "$scope" ] || ! (: </dev/tty) 2>/dev/null || switch="setsid $switch"
-  exec $scope env -i PATH="$PATH" LC_ALL=C $switch "$@" 3>&-
+  exec $scope env -i PATH="$PATH:/usr/sbin" LC_ALL=C $switch "$@" 3>&-
 )

@@ -13,9 +13,26 @@ server_account() {
   echo 0 0
 }
 as_server() {
-  set -- "$(server_account)" "$@"
-  if [ "${1%% *}" = "$own_uid" ]; then shift; "$@"; else as_account "$@"; fi
+  account=$(server_account)
+  if [ "${account%% *}" = "$own_uid" ]; then "$@"; return; fi
+  [ -n "${reach:-}" ] || if is_hidden "$data" || is_hidden "$logs"; then reach=descriptors; else reach=paths; fi
+  if [ "$reach" = paths ]; then as_account "$account" "$@"; else through_descriptors "$@"; fi
 }
+# A container's volume, or the state of a unit with DynamicUser=, is below a directory that only root may enter.
+is_hidden() { ! as_account "$account" test -e "$1" && (enter "$1" && [ "$path" = ./ ]); }
+through_descriptors() (
+  [ ! -d "$data" ] || exec 7<"$data"
+  [ ! -d "$logs" ] || exec 8<"$logs"
+  for word do
+    shift
+    case $word in
+      "$data" | "$data"/*) word=/proc/self/fd/7${word#"$data"} ;;
+      "$logs" | "$logs"/*) word=/proc/self/fd/8${word#"$logs"} ;;
+    esac
+    set -- "$@" "$word"
+  done
+  as_account "$account" "$@"
+)
 server_owner() { server_account | cut -d " " -f 1,2 | tr " " :; }
 # Writes standard input to the file $1.
 save() { as_server sh -c 'cat >"$0"' "$1"; }

@@ -68,7 +68,7 @@ enter_stage() { { cd -P "$undo" && descend "$stage" && [ -O . ]; } || fail 1 "$u
 
 verify() { [ "$(sha256sum <"$1" | cut -c 1-64)" = "$2" ] || fail 1 "$1 is incomplete or has the wrong checksum"; }
 # Extends the file $1 to $2 bytes without allocating them, and verifies the checksum $3.
-complete_file() { as_server dd if=/dev/null of="$1" bs=1 seek="$2" 2>/dev/null; verify "$1" "$3"; }
+complete_file() { as_server sh -c 'dd if=/dev/null of="$0" bs=1 seek="$1"' "$1" "$2" 2>/dev/null; verify "$1" "$3"; }
 # Gives the file $1 the second name $2. If that is not possible, its first $3 bytes are copied, and the rest is zeros.
 duplicate() {
   if [ -h "$1" ]; then as_server cp -Pp "$1" "$2"; return; fi

@@ -1,9 +1,11 @@
 /* Runs templates/exec/owner.sh as root, on directories of users that need no account. */
+
 import { spawn, spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ownerLibrary } from '../../src/hosts/run-script.ts'
+import { packagedScript } from '../../src/net/remote/script.ts'
 import { whyUnwritable } from '../../src/operations/roll/host-access.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 import { IS_ROOT } from '../helpers/mocks/stopped-member.ts'
@@ -73,6 +75,15 @@ describe.runIf(IS_ROOT && shouldTestWith('busybox'))('root', () => {
     const { sh, run } = host('usual', 'ln -s "$PWD/etc/myid" zk/myid; link zk/zoo.cfg zk/other.cfg')
     expect(run('echo 1 | write_file $T/zk/myid 4001:4001 640 && echo 2 | write_file $T/zk/other.cfg').status).toBe(0)
     expect(sh('cat etc/myid zk/zoo.cfg; stat -c %F zk/myid zk/other.cfg')).toBe('1\n2\nsymbolic link\nsymbolic link')
+  })
+
+  test("gives the server's user what it has left in version-2 and in undo bundles, but no file with a second name", () => {
+    const bundle = 'zk/zkops-undo/20260101T000000Z-restore'
+    const setup = `mkdir -p zk/version-2 ${bundle}/old-2-version-2; : >${bundle}/placed; ln canary/file ${bundle}/linked`
+    const { sh, run, canary } = host('usual', `${setup}; link canary ${bundle}/link`)
+    const script = `${packagedScript('data')}data=$T/zk logs=$T/zk server="4001 4001"; open_directories $data`
+    expect(run(script)).toMatchObject({ status: 0, stderr: '' })
+    expect([sh('find zk/[vz][ek]* -user 0'), sh(LIST_CANARY)]).toEqual([`${bundle}/linked`, canary])
   })
 
   test('keeps the old file if the new one is incomplete', () => {

@@ -1,7 +1,10 @@
 /* Seeded damages from the failure catalogue. The local repair is the oracle for the repair through `exec`. */
+
 import { expect, test } from 'vitest'
 import { ENTRIES } from '../../helpers/damage/catalogue.ts'
+import { entry as catalogueEntry } from '../../helpers/damage/catalogue-entry.ts'
 import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { removeSnapshots } from '../../helpers/damage/catalogue-snapshots.ts'
 import { FIXTURE_RELEASES, FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 import { IS_ROOT, stoppedMember } from '../../helpers/mocks/stopped-member.ts'
 import { shouldTestWith } from '../../helpers/programs/required.ts'
@@ -54,4 +57,21 @@ test('an undo through exec removes the log directory that the repair created', a
   expect(stores(), repair.stdout + repair.stderr).not.toBe(original)
   const undo = await member.remote(['data', 'undo', '--execute', '--no-start'])
   expect([undo.exitCode, stores()], undo.stdout + undo.stderr).toEqual([0, original])
+})
+
+test.runIf(IS_ROOT).each([
+  // Without its process, nothing shows that the server has another way there, so the repair reports a fault.
+  ['only root may enter the parent directory', 'chmod 700 zk', 1],
+  ['dataDir belongs to root', 'chown 0:0 zk/it*; chmod 755 zk/it*', 0],
+])("root repairs and undoes as the server's user if %s", async (_, setup, exitCode) => {
+  using member = stoppedMember(catalogueEntry('S', 'no snapshot', removeSnapshots))
+  const args = [...(await member.repairArguments()), '--no-start']
+  member.sh(setup)
+  const original = member.files()
+  const repair = await member.remote(args)
+  expect(repair.exitCode, repair.stdout + repair.stderr).toBe(exitCode)
+  expect(member.files()).not.toEqual(original)
+  expect(member.sh('find zk/it*/* -user 0')).toBe('')
+  const undo = await member.remote(['data', 'undo', '--execute', '--no-start'])
+  expect([undo.exitCode, member.files()], undo.stdout + undo.stderr).toEqual([0, original])
 })
