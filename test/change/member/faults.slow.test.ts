@@ -21,11 +21,14 @@ const NO_SNAPSHOT = entry('S', 'no snapshot', removeSnapshots)
 const UNDO = ['data', 'undo', '--execute']
 const TIMEOUT_MS = 900_000
 
-/** Repairs and undoes once without a fault. Every tool that writes counts its calls, and runs the hook `tool-N`. */
+/**
+ * Repairs and undoes once without a fault. Every tool that writes counts its calls, and runs the hook `tool-N`. For a
+ * command of the server's user, setpriv does so, because the hooks need root. Its trial with `true` does not count.
+ */
 async function rehearsed(member, ...remedy) {
-  for (const tool of ['mv', 'rm', 'ln', 'chmod', 'sync']) {
+  for (const tool of ['mv', 'rm', 'ln', 'chmod', 'sync', 'setpriv']) {
     const count = `echo >>${member.root}/tools; hook=${member.root}/tool-$(wc -l <${member.root}/tools)`
-    const script = `#!/bin/sh\n${count}; PATH=\${PATH#*:}; [ ! -f $hook ] || . $hook; exec ${tool} "$@"`
+    const script = `#!/bin/sh\nPATH=\${PATH#*:}; case $* in *" true") exec ${tool} "$@" ;; esac\n${count}; [ ! -f $hook ] || . $hook; exec ${tool} "$@"`
     writeFileSync(join(member.root, 'shims', tool), script, { mode: 0o755 })
   }
   const original = member.files()
