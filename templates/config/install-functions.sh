@@ -79,7 +79,7 @@ make_directories() {
 refuse_other_server() {
   systemctl is-active --quiet "$unit" 2>/dev/null || return 0
   running=$(cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n' | grep -aF "/${config##*/}" | tr '\n' '\0' | xargs -0r readlink -f) || :
-  if [ "$myid" = "$id" ] && printf '%s\n' "$running" | grep -qxF "$(readlink -f "$config")"; then return; fi
+  if [ "${myid:-}" = "$id" ] && printf '%s\n' "$running" | grep -qxF "$(readlink -f "$config")"; then return; fi
   fail "$unit is running another server, such as the sample that Debian's zookeeperd starts. If no client uses it, run: systemctl stop $unit"
 }
 
