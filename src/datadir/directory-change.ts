@@ -1,11 +1,12 @@
 /* The plan of a command whose result is an output directory. */
+
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Change, type Check, outputChange, type Plan, refusedPreview, withNotes } from '../support/change.ts'
 import type { Finding } from '../support/finding.ts'
+import { realPathForWrite } from '../support/owner/control.ts'
 import { outputRefusal } from './output-refusal.ts'
 import { leftoversOf, sizeOf } from './staging.ts'
-import { resolveRealPath } from './target-checks.ts'
 
 export interface PlannedDirectory {
   readonly output: string
@@ -21,7 +22,7 @@ export async function directoryChange(
   { output, sizes, isCompressed = false }: PlannedDirectory,
   write: () => Promise<readonly Check[]>,
 ): Promise<Change> {
-  const target = await resolveRealPath(output)
+  const target = realPathForWrite(output)
   const leftovers = leftoversOf(target)
   // Only the directory and the sizes matter to the check, so the names are placeholders.
   const files = sizes.map((bytes, i) => ({ path: join(target, `file-${i}`), bytes }))

@@ -3,17 +3,18 @@
  * staging directory that no server reads (staging.ts), synced, and then renamed.
  */
 
-import type { Stats } from 'node:fs'
-import { type FileHandle, lchown, mkdir, open, rm } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { confirmedRename, confirmWritten } from '../io/confirm.ts'
 import { writeFully } from '../io/pieces.ts'
 import { backgroundSyncs, syncDirectory } from '../io/replace-file.ts'
 import { isKind, systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
+import { realPathForWrite } from '../support/owner/control.ts'
+import { createFile, makeDirectories, mkdir, removeTree } from '../support/owner/fs.ts'
 import { warn } from '../support/warn.ts'
-import { type Access, inheritedOwner, searchBitsToMask } from './output-access.ts'
+import { type Access, searchBitsToMask } from './output-access.ts'
 import { abandonedStaging, discardStaging, foreignEntries, moveUp, newStagingPath } from './staging.ts'
-import { obstacle, resolveRealPath } from './target-checks.ts'
+import { obstacle } from './target-checks.ts'
 
 type FillFile = (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>
 
@@ -42,7 +43,7 @@ const MAX_SYNCING = 4
 export async function newDirectory(directory: string, access?: Access): Promise<NewDirectory> {
   const targetObstacle = await obstacle(directory)
   if (targetObstacle !== undefined) throw new ZkopsError(targetObstacle.code, targetObstacle.why, { file: directory })
-  const target = await resolveRealPath(directory)
+  const target = realPathForWrite(directory)
   const stagedDirectory = new StagedDirectory(directory, target, access)
   await withOutputErrors(target, () => createStaging(stagedDirectory.temporary, target, access))
   return stagedDirectory
@@ -54,7 +55,6 @@ class StagedDirectory implements NewDirectory {
   private readonly directory: string
   private readonly target: string
   private readonly access: Access | undefined
-  private readonly owner: Pick<Stats, 'uid' | 'gid'> | undefined
   private readonly fileModeMask: number
   private readonly createdDirectories: Set<string>
   /** A sync takes as long as the write, so it overlaps with writing the next file or reading one back. */
@@ -70,18 +70,16 @@ class StagedDirectory implements NewDirectory {
 
     // The staging directory is inside a target that exists, and beside one that does not.
     const targetExists = dirname(this.temporary) === target
-    this.owner = targetExists ? inheritedOwner(target) : undefined
     // An existing directory keeps its mode, so the files themselves must exclude those who cannot enter the sources.
     this.fileModeMask = targetExists && access !== undefined ? searchBitsToMask(access.directory) : 0o777
   }
 
   write(name: string, fill: FillFile, mode = this.access?.file ?? 0o666): Promise<void> {
-    const { owner, pendingSyncs } = this
+    const { pendingSyncs } = this
     return withOutputErrors(join(this.directory, name), async () => {
       const file = join(this.temporary, name)
       await this.createDirectory(dirname(file))
-      const handle = await open(file, 'wx', mode & this.fileModeMask)
-      if (owner !== undefined) await handle.chown(owner.uid, owner.gid).catch(() => this.warnOfOwner())
+      const handle = await createFile(file, mode & this.fileModeMask)
       const syncs = backgroundSyncs(handle, SYNC_EVERY_BYTES)
       await fillFile(handle, file, fill, syncs)
 
@@ -110,7 +108,7 @@ class StagedDirectory implements NewDirectory {
   async dispose(): Promise<void> {
     await Promise.allSettled(this.pendingSyncs)
     try {
-      if (this.isCommitted) await rm(this.temporary, { recursive: true, force: true })
+      if (this.isCommitted) await removeTree(this.temporary)
       else await discardStaging(this.temporary)
     } catch {
       // An error here would hide the outcome of the work, and the next run removes what is left.
@@ -126,11 +124,6 @@ class StagedDirectory implements NewDirectory {
     await this.createDirectory(dirname(path))
     await mkdir(path, this.access?.directory)
     this.createdDirectories.add(path)
-    if (this.owner !== undefined) await lchown(path, this.owner.uid, this.owner.gid).catch(() => this.warnOfOwner())
-  }
-
-  private warnOfOwner(): void {
-    warn(`cannot give the files in ${this.directory} to its owner, uid ${this.owner?.uid}.`)
   }
 }
 
@@ -138,7 +131,7 @@ async function createStaging(staging: string, target: string, access: Access | u
   for (const abandoned of abandonedStaging(target)) {
     await discardStaging(abandoned).catch(() => warn(`cannot remove ${abandoned}*, which an interrupted run left.`))
   }
-  await mkdir(dirname(staging), { recursive: true })
+  await makeDirectories(dirname(staging))
   await mkdir(staging, access?.directory)
 }
 

@@ -1,6 +1,6 @@
-/* Chooses the modes and the owner of new files, from their sources and their target directory. */
+/* Chooses the modes of new files from their sources. */
 
-import { type Stats, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { rootOf } from './data-files.ts'
 
@@ -25,16 +25,6 @@ function commonMode(paths: readonly string[], widestMode: number): number {
   let mode = widestMode
   for (const path of paths) mode &= statSync(path, { throwIfNoEntry: false })?.mode ?? 0
   return mode
-}
-
-/**
- * When root writes into another user's directory, the new files must belong to that user. Returns that owner, or
- * undefined if the files need no change of owner.
- */
-export function inheritedOwner(directory: string): Pick<Stats, 'uid' | 'gid'> | undefined {
-  if (process.geteuid?.() !== 0) return undefined
-  const stats = statSync(directory, { throwIfNoEntry: false })
-  return stats?.uid === 0 ? undefined : stats
 }
 
 /** Widens each search bit of a directory's mode to rwx: 0o750 becomes 0o770. */

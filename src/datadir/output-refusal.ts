@@ -7,6 +7,7 @@ import { type Refusal, refusal } from '../support/change.ts'
 import { attempt, systemErrorCode, writeFailure } from '../support/errors.ts'
 import { fileSystemOf } from '../support/free-space.ts'
 import { groupBy } from '../support/group.ts'
+import { controlForWrite } from '../support/owner/control.ts'
 import { reservedBytesFor } from './access/space.ts'
 
 interface PlannedFile {
@@ -66,6 +67,7 @@ export function judgeOutput(
 }
 
 function destinationOf(file: string): Destination {
+  controlForWrite(dirname(file))
   let directory = file
   while (!exists(directory) && directory !== dirname(directory)) directory = dirname(directory)
   try {

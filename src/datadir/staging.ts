@@ -7,13 +7,14 @@
  * Moving several entries is not atomic, so they are recorded first. After a kill, the next run removes the staging
  * directory, and those recorded entries of the output that nothing has changed since.
  */
+
 import { randomBytes } from 'node:crypto'
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
-import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { confirmedRename } from '../io/confirm.ts'
 import { syncDirectory } from '../io/replace-file.ts'
 import { attempt } from '../support/errors.ts'
+import { createFile, removeTree, rename } from '../support/owner/fs.ts'
 import { isRunning, procStat } from '../support/process-identity.ts'
 import { VOLUME_ENTRIES } from './names.ts'
 
@@ -61,7 +62,7 @@ export function foreignEntries(target: string, ignored: readonly string[] = left
 export async function moveUp(staging: string): Promise<void> {
   // All other names have the index -1, so they come first.
   const names = readdirSync(staging).sort((a, b) => MOVED_LAST.indexOf(a) - MOVED_LAST.indexOf(b))
-  const record = await open(join(staging, RECORD), 'wx', 0o600)
+  const record = await createFile(join(staging, RECORD), 0o600)
   try {
     await record.writeFile(JSON.stringify(names.map((name) => [name, fingerprint(join(staging, name))])))
     await record.sync()
@@ -81,7 +82,7 @@ export async function discardStaging(staging: string): Promise<void> {
   for (const name of movedEntries(discardedPath).toReversed()) {
     await rename(join(dirname(staging), name), join(discardedPath, name))
   }
-  await rm(discardedPath, { recursive: true, force: true })
+  await removeTree(discardedPath)
 }
 
 /** The total size of the files at or below the paths, as far as they can be read. */

@@ -1,7 +1,8 @@
-import { chmod, lchown, mkdir, rename, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { syncDirectory } from '../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
+import { makeDirectories, rename, setAttributes } from '../support/owner/fs.ts'
 
 /**
  * Creates a missing `version-2` with the owner and mode of the directory `model`, so that the server can write to it.
@@ -12,14 +13,13 @@ export async function createVersionDirectory(directory: string, model: string): 
   const temporary = join(parent, `.zkops-${basename(directory)}`)
   try {
     const { uid, gid, mode } = await stat(model)
-    await mkdir(temporary, { recursive: true })
-    if (process.geteuid?.() === 0) await lchown(temporary, uid, gid)
-    await chmod(temporary, mode & 0o2777)
+    await makeDirectories(temporary)
+    await setAttributes(temporary, { uid, gid, mode: mode & 0o2777 })
     await rename(temporary, directory)
     await syncDirectory(parent)
   } catch (cause) {
     const code = systemErrorCode(cause)
-    if (code === undefined) throw cause
+    if (code === undefined || cause instanceof ZkopsError) throw cause
     const hint = `No data was changed. Make ${parent} writable and retry.`
     throw new ZkopsError('stopped.output', `cannot create ${directory}: ${code}`, { file: directory, cause, hint })
   }

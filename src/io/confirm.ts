@@ -2,9 +2,11 @@
  * Checks the effect of a file operation that has reported success. The checks use paths, not descriptors, because that is
  * how a server or a later command finds the file. Each throws `stopped.no-effect`.
  */
+
 import type { Stats } from 'node:fs'
-import { lstat, rename } from 'node:fs/promises'
+import { lstat } from 'node:fs/promises'
 import { ignoreMissing, ZkopsError } from '../support/errors.ts'
+import { rename } from '../support/owner/fs.ts'
 
 const entryOf = (path: string): Promise<Stats | undefined> => lstat(path).catch(ignoreMissing(path))
 

@@ -2,14 +2,13 @@
  * Replaces a file atomically: write a temporary file, sync it, rename it. The old file is kept under another name. A
  * crash leaves either the old or the new content, and at most a hidden temporary file.
  */
-import { constants, type Stats } from 'node:fs'
-import { type FileHandle, link, open, readFile, realpath, rm, stat } from 'node:fs/promises'
+
+import { type FileHandle, open, readFile, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
+import { type Owner, realPathForWrite } from '../support/owner/control.ts'
+import { createFile, link, ownerOfResult, PERMISSION_BITS, removeFile } from '../support/owner/fs.ts'
 import { confirmedRename, confirmWritten } from './confirm.ts'
-
-/** The bits of a mode without the file type. */
-const PERMISSION_BITS = 0o7777
 
 /**
  * `backupName` is the old file's new name in the same directory. A file of that name is replaced if it has the same content.
@@ -17,11 +16,12 @@ const PERMISSION_BITS = 0o7777
  */
 export async function replaceFile(file: string, bytes: Uint8Array, backupName: string): Promise<void> {
   // Replace the target of a symbolic link, not the link.
-  const target = await realpath(file)
+  const target = realPathForWrite(file)
   const backupPath = join(dirname(target), backupName)
-  await putFile(target, bytes, await stat(target), async () => {
+  const stats = await stat(target)
+  await putFile(target, bytes, { mode: stats.mode, owner: stats }, async () => {
     const earlierBackup = await readFile(backupPath).catch(() => null)
-    if (earlierBackup?.equals(await readFile(target))) await rm(backupPath)
+    if (earlierBackup?.equals(await readFile(target))) await removeFile(backupPath)
     try {
       await link(target, backupPath)
     } catch (error) {
@@ -33,26 +33,24 @@ export async function replaceFile(file: string, bytes: Uint8Array, backupName: s
 }
 
 /**
- * Creates or replaces `target` atomically, with the given owner and mode. `beforeRename` runs just before the rename.
- * Throws `stopped.*`.
+ * Creates or replaces `target` atomically, by default for the owner of its directory. `beforeRename` runs just before
+ * the rename. Throws `stopped.*`.
  */
 export async function putFile(
   target: string,
   bytes: Uint8Array,
-  { mode, uid, gid }: Pick<Stats, 'mode' | 'uid' | 'gid'>,
+  { mode, owner }: { readonly mode: number; readonly owner?: Owner | undefined },
   beforeRename: () => Promise<void> = async () => {},
 ): Promise<void> {
   const directory = dirname(target)
   const temporaryPath = join(directory, `.${basename(target)}.zkops-new`)
   try {
     // An existing temporary file could be a link planted by another user.
-    await rm(temporaryPath, { force: true })
-    const handle = await open(temporaryPath, 'wx', mode)
+    await removeFile(temporaryPath)
+    const handle = await createFile(temporaryPath, mode, owner)
     try {
       await handle.writeFile(bytes)
       await handle.chmod(mode & PERMISSION_BITS)
-      // Only root may change the owner, and the owner needs to change only when running as root.
-      await handle.chown(uid, gid).catch(() => {})
       await handle.sync()
     } finally {
       await handle.close()
@@ -62,7 +60,7 @@ export async function putFile(
     await confirmedRename(temporaryPath, target)
     await syncDirectory(directory)
   } catch (error) {
-    await rm(temporaryPath, { force: true })
+    await removeFile(temporaryPath)
     throw writeError(error, target, 'The file is unchanged. Fix the cause and run the command again.')
   }
 }
@@ -74,26 +72,9 @@ export function writeError(error: unknown, file: string, hint: string): unknown 
   return new ZkopsError('stopped.output', `cannot write ${file}: ${code}`, { file, cause: error, hint })
 }
 
-/** Writes a file that the current user owns. Throws `stopped.*`. */
+/** Writes a result or a record of zkops. Throws `stopped.*`. */
 export function putOwnFile(target: string, bytes: Uint8Array, mode: number): Promise<void> {
-  return putFile(target, bytes, { mode, uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 })
-}
-
-type FileAttributes = Pick<Stats, 'mode' | 'uid' | 'gid'> & Partial<Pick<Stats, 'atimeMs' | 'mtimeMs'>>
-
-/** Sets the owner, mode and times. Never follows a symbolic link, which the server's user could have planted. */
-export async function copyAttributes(
-  file: string,
-  { mode, uid, gid, atimeMs, mtimeMs }: FileAttributes,
-): Promise<void> {
-  const handle = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW)
-  try {
-    await handle.chmod(mode & PERMISSION_BITS)
-    await handle.chown(uid, gid).catch(() => {})
-    if (atimeMs !== undefined && mtimeMs !== undefined) await handle.utimes(atimeMs / 1000, mtimeMs / 1000)
-  } finally {
-    await handle.close()
-  }
+  return putFile(target, bytes, { mode, owner: ownerOfResult(mode) })
 }
 
 /** Makes the creations and renames in a directory durable. */

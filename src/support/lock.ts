@@ -3,11 +3,11 @@
  * has exited, the lock is stale and can be taken over.
  */
 
-import { mkdirSync } from 'node:fs'
-import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { clock } from './clock.ts'
 import { systemErrorCode } from './errors.ts'
+import { makeDirectories, removeTree, rename, rmdir } from './owner/fs.ts'
 import { type ProcessIdentity, processExists, processIdentity } from './process-identity.ts'
 
 const RETRY_MS = 30
@@ -40,7 +40,7 @@ export async function withLock<T>(
 async function release(lock: string, owner: string): Promise<void> {
   const releasedPath = `${lock}.${owner}.gone`
   await rename(lock, releasedPath).catch(() => undefined)
-  await rm(releasedPath, { recursive: true, force: true })
+  await removeTree(releasedPath)
 }
 
 function isOwnerRunning(owner: string): boolean {
@@ -61,22 +61,18 @@ async function removeLeftovers(lock: string): Promise<void> {
     (name) => name.startsWith(prefix) && !isOwnerRunning(name.slice(prefix.length)),
   )
   // Leftovers of another user cannot be removed, so errors are ignored.
-  for (const name of leftovers) await rm(join(dirname(lock), name), { recursive: true, force: true }).catch(() => {})
+  for (const name of leftovers) await removeTree(join(dirname(lock), name)).catch(() => {})
 }
 
 async function takeLock(lock: string, owner: string): Promise<boolean> {
   // Renaming a directory onto a non-empty one fails, so the first process wins.
   const stagingPath = `${lock}.${owner}`
-  await mkdir(join(stagingPath, owner), { recursive: true }).catch((error) => {
-    if (systemErrorCode(error) !== 'ENOENT') throw error
-    // The asynchronous call reports a full disk as ENOENT. The synchronous one throws the real error.
-    mkdirSync(join(stagingPath, owner), { recursive: true })
-  })
+  await makeDirectories(join(stagingPath, owner))
   try {
     await rename(stagingPath, lock)
     return true
   } catch {
-    await rm(stagingPath, { recursive: true, force: true })
+    await removeTree(stagingPath)
   }
   // Retry immediately, because on a busy machine the timeout may already have expired.
   if (await breakStaleLock(lock)) return takeLock(lock, owner)

@@ -2,13 +2,14 @@
 
 import { randomBytes } from 'node:crypto'
 import { closeSync, type Dir, type Dirent, fstatSync, open as openWithCallback, read } from 'node:fs'
-import { lchown, link, mkdir, open, opendir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { opendir, readdir, stat, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { VOLUME_ENTRIES } from '../../datadir/names.ts'
 import { confirmRemoved, confirmWritten } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { fileError, ignoreMissing, systemErrorCode } from '../../support/errors.ts'
+import { createFile, link, makeDirectories, removeFile, rename } from '../../support/owner/fs.ts'
 import { toReadError, toWriteError } from './directory-errors.ts'
 import type { ObjectBody, ObjectEntry, ObjectStore } from './object-store.ts'
 
@@ -85,7 +86,7 @@ export class DirectoryStore implements ObjectStore {
 
   async delete(key: string): Promise<void> {
     const file = join(this.location, key)
-    await rm(file, { force: true }).catch((error) => Promise.reject(toWriteError(error, this.location, file, 'delete')))
+    await removeFile(file).catch((error) => Promise.reject(toWriteError(error, this.location, file, 'delete')))
     await confirmRemoved(file)
   }
 
@@ -103,12 +104,10 @@ export class DirectoryStore implements ObjectStore {
     const file = join(this.location, key)
     const temporaryFile = join(this.location, UPLOAD_DIRECTORY, `${randomBytes(12).toString('hex')}.partial`)
     try {
-      const setOwner = await createOwnerSetter(this.location)
-      await makeDirectory(dirname(temporaryFile), setOwner)
-      await makeDirectory(dirname(file), setOwner)
-      const handle = await open(temporaryFile, 'wx', 0o600)
+      await makeDirectory(dirname(temporaryFile))
+      await makeDirectory(dirname(file))
+      const handle = await createFile(temporaryFile, 0o600)
       try {
-        await setOwner(temporaryFile)
         await writeFile(handle, body)
         await handle.sync()
         await confirmWritten(temporaryFile, (await handle.stat()).size)
@@ -121,7 +120,7 @@ export class DirectoryStore implements ObjectStore {
     } catch (error) {
       throw toWriteError(error, this.location, file, 'write')
     } finally {
-      await rm(temporaryFile, { force: true }).catch(() => {})
+      await removeFile(temporaryFile).catch(() => {})
     }
   }
 
@@ -162,18 +161,8 @@ function readPage(directory: Dir, firstEntry: Dirent): Dirent[] {
 }
 
 /** Creates missing directories and makes their entries durable. */
-async function makeDirectory(directory: string, setOwner: SetOwner): Promise<void> {
-  const topmostCreated = await mkdir(directory, { recursive: true, mode: 0o700 })
-  if (topmostCreated === undefined) return
-  // Walks up through the directories that mkdir has created.
-  for (
-    let newDirectory = directory;
-    newDirectory.length >= topmostCreated.length;
-    newDirectory = dirname(newDirectory)
-  ) {
-    await setOwner(newDirectory)
-    await syncDirectory(dirname(newDirectory))
-  }
+async function makeDirectory(directory: string): Promise<void> {
+  for (const created of await makeDirectories(directory, 0o700)) await syncDirectory(dirname(created))
 }
 
 /** Only opening and reading wait for the storage, so fstat and close are synchronous, which is faster here. */
@@ -192,14 +181,4 @@ async function* readChunksAndClose(descriptor: number, file: string): AsyncItera
   } finally {
     closeSync(descriptor)
   }
-}
-
-type SetOwner = (path: string) => Promise<void>
-
-/** When root writes to a repository, new files are assigned to its owner, whose backups must keep working. */
-async function createOwnerSetter(root: string): Promise<SetOwner> {
-  const owner = process.geteuid?.() === 0 ? await stat(root).catch(() => undefined) : undefined
-  if (owner === undefined || owner.uid === 0) return async () => {}
-  // Some mounts have fixed owners, and reject the change.
-  return (path) => lchown(path, owner.uid, owner.gid).catch(() => {})
 }

@@ -1,7 +1,9 @@
 /* Translates the paths in an undo bundle, and limits the files that they may name. `root` is the data directory. */
 
 import { basename, dirname, isAbsolute, join, sep } from 'node:path'
+import { mayWriteTo } from '../../datadir/access/local-user.ts'
 import { resolveRealPath } from '../../datadir/target-checks.ts'
+import { controlOf, isRoot } from '../../support/owner/control.ts'
 import type { Bundle } from './undo-bundle.ts'
 
 const LOG_OR_SNAPSHOT_NAME = /^(log|snapshot)\.-?[0-9a-f]+(\.(gz|snappy))?$/i
@@ -25,6 +27,15 @@ export async function mayBeChanged(root: string, file: string): Promise<boolean>
   if (directory === realRoot || directory.startsWith(realRoot + sep) || basename(directory) === 'version-2') return true
   const name = basename(file)
   return LOG_OR_SNAPSHOT_NAME.test(name) || EPOCH_OR_MARKER_NAME.test(name)
+}
+
+/**
+ * The user who could have written a bundle at `bundlePath`, if the file is out of that user's reach. Root must not
+ * change such a file on the word of a bundle.
+ */
+export function authorWithoutAccess(bundlePath: string, file: string): number | undefined {
+  const author = isRoot() ? controlOf(bundlePath).users.at(-1) : undefined
+  return author === undefined || mayWriteTo(author.uid, dirname(file)) ? undefined : author.uid
 }
 
 export function staysInside(path: string): boolean {

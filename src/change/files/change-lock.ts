@@ -4,12 +4,13 @@
  * started in the meantime takes no lock.
  */
 
-import { lchown, mkdir, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDiskFull, withPurgeHint } from '../../datadir/disk-full.ts'
 import { writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { withLock } from '../../support/lock.ts'
+import { controlForWrite } from '../../support/owner/control.ts'
+import { makeDirectories, rmdir } from '../../support/owner/fs.ts'
 import { type DirectoryState, readDirectoryState, requireSameBundles, requireSameFiles } from './directory-state.ts'
 import { unreadableBundles } from './read-bundles.ts'
 import { UNDO_DIRECTORY, UNWRITABLE_HINT } from './undo-bundle.ts'
@@ -37,6 +38,7 @@ export async function changeLockFor(
   directories: readonly string[] = [],
   { undoing, freesSpace = false }: LockOptions = {},
 ): Promise<RunLocked> {
+  for (const directory of [join(root, UNDO_DIRECTORY), ...directories]) controlForWrite(directory)
   if (!undoing) await requireReadableBundles(root)
   const stateAtPlan = await readDirectoryState(root, directories)
   const assertUnchanged = () => requireSameFiles(stateAtPlan)
@@ -95,13 +97,6 @@ async function runUnderLock<T>(
 
 /** The directory is private, because its files may have been protected only by the mode of the log directory. */
 async function createUndoDirectory(root: string, directory: string): Promise<void> {
-  await mkdir(root, { recursive: true })
-  const { uid, gid } = await stat(root)
-  try {
-    await mkdir(directory, { mode: 0o700 })
-    // Only root may change the owner, and the owner needs to change only when running as root.
-    await lchown(directory, uid, gid).catch(() => {})
-  } catch (error) {
-    if (systemErrorCode(error) !== 'EEXIST') throw error
-  }
+  await makeDirectories(root)
+  await makeDirectories(directory, 0o700)
 }

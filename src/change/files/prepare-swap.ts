@@ -1,14 +1,16 @@
 /* Writes the undo bundle of a change to files, with the old and the new files. swap-files.ts applies it. */
 
-import { createReadStream, type Stats } from 'node:fs'
-import { lchown, link, readlink, stat, symlink } from 'node:fs/promises'
+import type { Stats } from 'node:fs'
+import { readlink, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { type NewDirectory, newDirectory } from '../../datadir/new-directory.ts'
 import { resolveRealPath } from '../../datadir/target-checks.ts'
 import { confirmWritten } from '../../io/confirm.ts'
-import { copyAttributes, writeError } from '../../io/replace-file.ts'
+import { writeError } from '../../io/replace-file.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { mayBeChanged } from './bundle-paths.ts'
+import { realPathForWrite } from '../../support/owner/control.ts'
+import { copyFile, link, setAttributes, symlink } from '../../support/owner/fs.ts'
+import { authorWithoutAccess, mayBeChanged } from './bundle-paths.ts'
 import { cannotLink, removeLeftovers } from './swap-files.ts'
 import {
   BUNDLE_FILE,
@@ -23,7 +25,7 @@ import {
   UNDO_DIRECTORY,
   UNWRITABLE_HINT,
 } from './undo-bundle.ts'
-import { contentOf, listOtherFiles, lstatOf, READ_BYTES, sameContent } from './undo-state.ts'
+import { contentOf, listOtherFiles, lstatOf, sameContent } from './undo-state.ts'
 
 type OwnerAndMode = Pick<Stats, 'uid' | 'gid' | 'mode'>
 
@@ -68,13 +70,8 @@ export async function prepareSwap(
       createdDirectory: createdDirectory && resolve(createdDirectory),
     }
     await directory.write(BUNDLE_FILE, (write) => write(Buffer.from(bundleText(bundle, root))))
-    // The owner of the data directory must be able to undo a change made by root, so the bundle is given to that owner.
-    const { uid, gid } = await stat(root)
-    for (const path of [join(directory.temporary, BUNDLE_FILE), directory.temporary]) {
-      await lchown(path, uid, gid).catch(() => {})
-    }
     await directory.commit(signal)
-    return { ...bundle, id, directory: await resolveRealPath(join(root, UNDO_DIRECTORY, id)) }
+    return { ...bundle, id, directory: realPathForWrite(join(root, UNDO_DIRECTORY, id)) }
   } catch (error) {
     throw writeError(error, join(root, UNDO_DIRECTORY), UNWRITABLE_HINT)
   } finally {
@@ -127,6 +124,16 @@ async function requireChangeable(root: string, target: string): Promise<void> {
       },
     )
   }
+  const uid = authorWithoutAccess(join(root, UNDO_DIRECTORY), target)
+  if (uid === undefined) return
+  throw new ZkopsError(
+    'refused.other-user',
+    `cannot change ${target}: uid ${uid} controls ${root}, but not that file`,
+    {
+      file: target,
+      hint: "No changes were made. Make the server's user the owner of both directories, then retry.",
+    },
+  )
 }
 
 /** A directory is only recorded here. It moves into the bundle when the change is applied. */
@@ -151,7 +158,7 @@ async function stageNewFile(
   } else {
     await directory.write(stagedName, (write) => write(change.bytes))
   }
-  if (change.kind === 'write' || change.own) await copyAttributes(stagedPath, ownerAndMode)
+  if (change.kind === 'write' || change.own) await setAttributes(stagedPath, ownerAndMode)
   return { ...(await contentOf(stagedPath)), name: stagedName }
 }
 
@@ -189,10 +196,7 @@ async function linkOrCopy(file: string, sourceStats: Stats, name: string, direct
   } catch (error) {
     if (!cannotLink(error)) throw error
     if (sourceStats.isSymbolicLink()) return symlink(await readlink(file), destination)
-    await directory.write(name, async (write) => {
-      for await (const piece of createReadStream(file, { highWaterMark: READ_BYTES })) await write(piece as Buffer)
-    })
-    await copyAttributes(destination, sourceStats)
+    await copyFile(file, destination)
   }
   await confirmWritten(destination)
 }

@@ -7,13 +7,14 @@ import { readdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { ignoreCodes, throwFileError, ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
-import { mapPaths, mayBeChanged, resolveBundlePath } from './bundle-paths.ts'
+import { authorWithoutAccess, mapPaths, mayBeChanged, resolveBundlePath } from './bundle-paths.ts'
 import {
   BUNDLE_FILE,
   type Bundle,
   type BundleDirectory,
   FORMAT_VERSION,
   isBundleId,
+  removableDirectory,
   UNDO_DIRECTORY,
 } from './undo-bundle.ts'
 
@@ -87,7 +88,8 @@ async function readBundle(directory: string, id: string): Promise<Bundle | Unrea
 }
 
 /** Validates the bundle, so that no file is moved to or from a path that a change could not have used. */
-async function isValidBundle({ kind, time, entries, folders }: Bundle, root: string): Promise<boolean> {
+async function isValidBundle(bundle: Bundle, root: string): Promise<boolean> {
+  const { directory, kind, time, entries, folders } = bundle
   const parents = new Set(entries.map(({ target }) => dirname(target)))
   if (![kind, time].every((text) => typeof text === 'string')) return false
   const isValidDirectory = ({ folder, mtimeMs, others }: BundleDirectory): boolean =>
@@ -97,7 +99,9 @@ async function isValidBundle({ kind, time, entries, folders }: Bundle, root: str
     if ([old, fresh].some((file) => file !== null && !BUNDLED_FILE_NAME.test(file.name))) return false
     if (!(await mayBeChanged(root, target))) return false
   }
-  return true
+  const paths = [...entries.map(({ target }) => target), removableDirectory(bundle)]
+  const bundleFile = join(directory, BUNDLE_FILE)
+  return paths.every((path) => path === undefined || authorWithoutAccess(bundleFile, path) === undefined)
 }
 
 const hasName = (entry: { readonly name: unknown } | null): boolean => typeof entry?.name === 'string'

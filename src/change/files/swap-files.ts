@@ -8,11 +8,11 @@
  * After a crash at any point, the bundle shows what is left to apply or to undo (undo-files.ts).
  */
 
-import { constants } from 'node:fs'
-import { copyFile, lstat, open, readdir, readlink, rename, rm, symlink, unlink } from 'node:fs/promises'
+import { lstat, readdir, readlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { copyAttributes, syncDirectory } from '../../io/replace-file.ts'
+import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { copyFile, removeFile, removeTree, rename, symlink, unlink } from '../../support/owner/fs.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type Bundle, type BundleEntry, LEFTOVER, rootOfBundle, undoCommand } from './undo-bundle.ts'
 import { entryState } from './undo-state.ts'
@@ -64,11 +64,8 @@ export async function moveAtomically(file: string, target: string): Promise<void
       await symlink(await readlink(file), temporaryPath)
       return rename(temporaryPath, target)
     }
-    await rm(temporaryPath, { force: true })
-    await copyFile(file, temporaryPath, constants.COPYFILE_EXCL)
-    await copyAttributes(temporaryPath, sourceStats)
-    const handle = await open(temporaryPath, 'r')
-    await handle.sync().finally(() => handle.close())
+    await removeFile(temporaryPath)
+    await copyFile(file, temporaryPath)
     await rename(temporaryPath, target)
   }
 }
@@ -80,7 +77,8 @@ function recoveryHint(bundle: Bundle): string {
 
 export function stoppedError(error: unknown, bundle: Bundle, done: number): unknown {
   const code = systemErrorCode(error)
-  if (code === undefined || error instanceof ZkopsError) return error
+  // A refusal would claim that nothing has changed.
+  if (code === undefined || (error instanceof ZkopsError && code !== 'refused.link')) return error
   const message = `stopped after ${done} of ${bundle.entries.length} files (${code}): ${(error as Error).message}`
   return new ZkopsError('stopped.change', message, { cause: error, hint: recoveryHint(bundle) })
 }
@@ -88,6 +86,6 @@ export function stoppedError(error: unknown, bundle: Bundle, done: number): unkn
 /** Removes the partial files of an interrupted change. */
 export async function removeLeftovers(dir: string, pattern = LEFTOVER): Promise<void> {
   for (const name of await readdir(dir).catch(() => [])) {
-    if (pattern.test(name)) await rm(join(dir, name), { recursive: true, force: true })
+    if (pattern.test(name)) await removeTree(join(dir, name))
   }
 }

@@ -6,11 +6,12 @@
  * 2. Old files are renamed into position, then created files are unlinked. Each file is always either old or new.
  * 3. The bundle is removed last, so that an interrupted undo can be repeated.
  */
-import { link, rename, rm, rmdir, unlink, utimes } from 'node:fs/promises'
+
 import { basename, dirname, join } from 'node:path'
 import { confirmedRename } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { link, removeTree, rename, rmdir, setDirectoryTime, unlink } from '../../support/owner/fs.ts'
 import { cannotLink, moveAtomically, removeLeftovers, stoppedError } from './swap-files.ts'
 import {
   type Bundle,
@@ -65,7 +66,7 @@ export async function undoSwap(bundle: Bundle): Promise<number> {
       done++
     }
     for (const { folder: dir, mtimeMs } of bundle.folders) {
-      await utimes(dir, mtimeMs / 1000, mtimeMs / 1000)
+      await setDirectoryTime(dir, mtimeMs)
       await syncDirectory(dir)
     }
   } catch (error) {
@@ -107,7 +108,7 @@ async function removeBundleFiles({ directory, id }: Bundle): Promise<void> {
   try {
     await confirmedRename(directory, removedPath)
     await syncDirectory(dir)
-    await rm(removedPath, { recursive: true, force: true })
+    await removeTree(removedPath)
     await rmdir(dir)
   } catch (error) {
     const code = systemErrorCode(error)

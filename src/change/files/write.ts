@@ -1,7 +1,7 @@
 /* Writes generated files. A replaced file is kept beside the new one, and an identical file is not rewritten. */
 
-import { existsSync, realpathSync } from 'node:fs'
-import { chmod, mkdir, open, rm, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { readBytes } from '../../config/files/server-view.ts'
 import { redactConfigLines } from '../../config/shown-lines.ts'
@@ -10,6 +10,8 @@ import { confirmedRename, confirmWritten } from '../../io/confirm.ts'
 import { replaceFile } from '../../io/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan, refusedPreview, reversibleStep } from '../../support/change.ts'
 import { isCode, systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
+import { realPathForWrite } from '../../support/owner/control.ts'
+import { createFile, makeDirectories, ownerOfResult, removeFile, setAttributes } from '../../support/owner/fs.ts'
 import { newFileDetail } from '../../support/plan-phrases.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -35,7 +37,7 @@ export interface PlannedFiles {
  * appended, so that an edited backup is never overwritten.
  */
 export function backupFileName(file: string, before: Uint8Array): string {
-  const directory = dirname(existsSync(file) ? realpathSync(file) : file)
+  const directory = dirname(realPathForWrite(file))
   const firstName = `${basename(file)}.before-${sha256(before).slice(0, HASH_CHARS)}`
   for (let copyNumber = 1; ; copyNumber++) {
     const name = copyNumber === 1 ? firstName : `${firstName}-${copyNumber}`
@@ -102,11 +104,11 @@ export async function writeDraft(
   try {
     if (keep !== null) {
       // The replacement inherits the mode of the old file, so access for other users is removed first.
-      if (secret) await chmod(file, (await stat(file)).mode & OWNER_AND_GROUP_BITS)
+      if (secret) await setAttributes(realPathForWrite(file), { mode: (await stat(file)).mode & OWNER_AND_GROUP_BITS })
       return await replaceFile(file, bytes, keep)
     }
-    await mkdir(dirname(file), { recursive: true })
-    await createFile(file, bytes, mode ?? defaultMode(file, secret))
+    await makeDirectories(dirname(file))
+    await writeNewFile(file, bytes, mode ?? defaultMode(file, secret))
   } catch (error) {
     // A refusal would claim that nothing was written, so after the first file it is reported as a stop.
     if (filesWritten > 0 && isCode(error, 'refused.target-exists')) {
@@ -128,10 +130,10 @@ function defaultMode(file: string, secret: boolean | undefined): number {
 }
 
 /** The file gets its name only when it is complete, because a server would start from a truncated zoo.cfg. */
-async function createFile(file: string, bytes: Uint8Array, mode: number): Promise<void> {
+async function writeNewFile(file: string, bytes: Uint8Array, mode: number): Promise<void> {
   const temporary = join(dirname(file), `.${basename(file)}.zkops-new`)
-  await rm(temporary, { force: true })
-  const handle = await open(temporary, 'wx', mode)
+  await removeFile(temporary)
+  const handle = await createFile(temporary, mode, ownerOfResult(mode))
   try {
     await handle.writeFile(bytes)
     await handle.sync()
@@ -139,7 +141,7 @@ async function createFile(file: string, bytes: Uint8Array, mode: number): Promis
     await confirmedRename(temporary, file)
   } finally {
     await handle.close()
-    await rm(temporary, { force: true })
+    await removeFile(temporary)
   }
 }
 

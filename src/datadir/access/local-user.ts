@@ -1,6 +1,7 @@
 /* Gathers the evidence on this machine for the user of a server: its process, its service and the accounts. */
 
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
+import { controlOf } from '../../support/owner/control.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
 import { localInstallations } from '../installation/local.ts'
 import { localServers } from '../installation/processes.ts'
@@ -8,7 +9,7 @@ import type { ServerListing, Service } from '../installation/record.ts'
 import { configuredPaths } from '../resolve/configs.ts'
 import { isSamePath } from '../resolve/stores.ts'
 import { accountFromId, credentialsOf } from './parse-credentials.ts'
-import type { Account } from './permissions.ts'
+import { type Account, modeGrants, WRITE } from './permissions.ts'
 import type { UserEvidence } from './server-user.ts'
 import { toolOutput } from './tool-output.ts'
 
@@ -44,6 +45,15 @@ function startsServerOf({ config, isDedicated }: Service, dataDir: string): bool
 function configures(config: string | undefined, dataDir: string): boolean | undefined {
   const paths = config === undefined ? undefined : attemptUnless(ZkopsError, () => configuredPaths(config))
   return paths === undefined ? undefined : isSamePath(paths.dataDir, dataDir)
+}
+
+/** Whether the user controls the real path of the directory, or may write to it through its mode. */
+export function mayWriteTo(uid: number, directory: string): boolean {
+  const { users, stats } = controlOf(controlOf(directory).realPath)
+  if (uid === 0 || users.some((user) => user.uid === uid)) return true
+  if (stats === undefined) return false
+  const isInGroup = accountOf(String(uid))?.groups.includes(stats.gid)
+  return modeGrants(stats.mode, isInGroup ? 'group' : 'others', WRITE)
 }
 
 /** A number is a uid, whether or not it has an entry. Only the system can look up a name in a directory such as LDAP. */

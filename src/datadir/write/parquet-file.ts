@@ -1,14 +1,15 @@
 /* Writes a Parquet export file. It is renamed to its final name only when it is complete and synced. */
 
 import { rmSync } from 'node:fs'
-import { open, rename, stat } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
 import { syncDirectory, writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import { readAndClose } from '../../support/limits.ts'
-import { resolveRealPath } from '../target-checks.ts'
+import { realPathForWrite } from '../../support/owner/control.ts'
+import { createFile, ownerOfResult, rename } from '../../support/owner/fs.ts'
 import { type OpenParquetOutput, parquetOutput } from './parquet-output.ts'
 
 export interface ParquetFileOptions {
@@ -35,12 +36,14 @@ export async function writeParquetFile<T>(
     const hint = `No changes were made. Check that the directory ${dirname(file)} exists, is writable and has free space.`
     throw writeError(error, file, hint)
   }
-  const target = await resolveRealPath(file)
+  const target = realPathForWrite(file)
   await checkTarget(file, target).catch(fail)
   limitHeapGrowth()
   const temporary = join(dirname(target), `.${basename(target)}.${process.pid}.zkops-new`)
+  // An exit handler cannot wait for the owner. No file elsewhere has this name, so a link cannot misdirect the removal.
   const discard = (): void => rmSync(temporary, { force: true })
-  const handle = await open(temporary, 'wx', isPrivate ? 0o600 : 0o666).catch(fail)
+  const mode = isPrivate ? 0o600 : 0o666
+  const handle = await createFile(temporary, mode, ownerOfResult(mode)).catch(fail)
   process.once('exit', discard)
   const withWriteErrors = (write: (group: RowGroup) => void) => (group: RowGroup) => {
     try {

@@ -5,12 +5,12 @@
  * first run. 64-bit values are stored as strings.
  */
 
-import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { putFile } from '../../io/replace-file.ts'
 import { attempt, systemErrorCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
+import { makeDirectories } from '../../support/owner/fs.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import type { EnsembleName } from '../identity.ts'
 import { ALERT_TIMES, isValidState } from './validate.ts'
@@ -168,11 +168,10 @@ function parseState(text: string): HealthState | undefined {
 
 /** Throws `stopped.output` if the file cannot be written. The previous file is then left intact. */
 export async function writeHealthState(file: string, state: Omit<HealthState, 'form'>): Promise<void> {
-  await mkdir(dirname(file), { recursive: true, mode: 0o700 }).catch(() => {})
+  await makeDirectories(dirname(file), 0o700).catch(() => {})
   const bytes = Buffer.from(`${JSON.stringify({ form: FORMAT_VERSION, ...state }, null, 1)}\n`)
   // A manual check by root must not take ownership of the file from the user who runs the scheduled checks.
-  const { uid, gid } = await stat(dirname(file)).catch(() => ({ uid: 0, gid: 0 }))
-  await putFile(file, bytes, { mode: 0o600, uid, gid })
+  await putFile(file, bytes, { mode: 0o600 })
 }
 
 /** The state file of an inventory's ensemble, in `zkops/health` under XDG_STATE_HOME. */

@@ -3,10 +3,10 @@
  * has no addresses, and records its ensemble as the owner.
  */
 
-import { chmod, mkdir, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { putOwnFile } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { makeDirectories, removeFile, setAttributes } from '../../support/owner/fs.ts'
 import type { Target } from '../inventory/target.ts'
 import { ownerOf } from './state-owner.ts'
 import type { Silence, StoredWindow } from './window-files.ts'
@@ -21,11 +21,9 @@ export async function writeWindow(
   const scope = shared ? { addresses } : { owner: ownerOf(target) }
   const bytes = Buffer.from(`${JSON.stringify({ ...silence, ...scope }, null, 1)}\n`)
   try {
-    const created = await mkdir(dirname(file), { recursive: true, mode: shared ? 0o755 : 0o700 })
+    const created = await makeDirectories(dirname(file), shared ? 0o755 : 0o700)
     // The umask must not hide a shared window from other users.
-    if (shared && created !== undefined) {
-      for (let path = dirname(file); path.startsWith(created); path = dirname(path)) await chmod(path, 0o755)
-    }
+    if (shared) for (const path of created) await setAttributes(path, { mode: 0o755 })
     // Checks may run as another user.
     await putOwnFile(file, bytes, 0o644)
   } catch (error) {
@@ -43,7 +41,7 @@ export async function endWindows(windows: readonly StoredWindow[], target: Targe
       await writeWindow(file, { ...silence, until: new Date().toISOString() }, addresses, target)
     } else if (file === ownFile && expired === undefined) {
       // The file holds neither an active nor an expired window.
-      await rm(file, { force: true }).catch((error) => Promise.reject(notWritable('remove', file, error)))
+      await removeFile(file).catch((error) => Promise.reject(notWritable('remove', file, error)))
     }
   }
 }

@@ -3,15 +3,16 @@
  * member of a new ensemble, named after its id. A layout has everything but the data, which is the same in each directory.
  */
 
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { backupFinding } from '../../backup/findings.ts'
 import { bundleId } from '../../change/files/undo-bundle.ts'
+import { nearestExisting } from '../../config/files/devices.ts'
 import type { Release } from '../../config/release.ts'
-import { inheritedOwner } from '../../datadir/output-access.ts'
 import type { DataDirectory } from '../../datadir/write/restored.ts'
 import { flagOf, type RequiredProperty } from '../../datadir/write/server-needs.ts'
 import { type PlanStep, type Refusal, reversibleStep } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
+import { inheritedOwner } from '../../support/owner/fs.ts'
 import { type GeneratedMember, generateMembers } from '../recover/generate.ts'
 import type { MembersOptions, WantedMembers } from '../recover/members.ts'
 import { deploySteps } from '../recover/next-steps.ts'
@@ -39,7 +40,7 @@ export function standaloneLayout(requiredProperties: readonly RequiredProperty[]
     refused: null,
     deploymentNotes: () => [
       'the stored membership (/zookeeper/config) is cleared. For an ensemble, pass --server',
-      `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner`,
+      `the files get mode 0600 and belong to uid ${inheritedOwner(nearestExisting(resolve(output)))?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner`,
     ],
   }
 }

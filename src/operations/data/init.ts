@@ -15,7 +15,7 @@
  */
 
 import { existsSync, statSync } from 'node:fs'
-import { lchown, mkdir, readdir, readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { changeLockFor } from '../../change/files/change-lock.ts'
 import { nearestExisting } from '../../config/files/devices.ts'
@@ -38,6 +38,8 @@ import {
 } from '../../support/change.ts'
 import { ignoreMissing, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
+import type { Owner } from '../../support/owner/control.ts'
+import { makeDirectories, setAttributes } from '../../support/owner/fs.ts'
 import { quoted } from '../../support/shell-words.ts'
 
 const BOOTSTRAP_MARKER = 'initialize'
@@ -108,11 +110,6 @@ async function initSteps(
   return steps
 }
 
-interface Owner {
-  readonly uid: number
-  readonly gid: number
-}
-
 /** The first parent directory that root does not own identifies the service user. */
 function ownerFor(roots: readonly string[]): Owner {
   const parents = roots.map((root) => statSync(nearestExisting(resolve(root))))
@@ -181,12 +178,11 @@ async function apply(
   for (const [stepsDone, { target, content }] of steps.entries()) {
     try {
       if (content === null) {
-        await mkdir(target, { recursive: true })
-        // This may fail: only root or a member of the parent's group can assign that group.
-        await lchown(target, owner.uid, owner.gid).catch(() => {})
+        await makeDirectories(target)
+        await setAttributes(target, owner)
         await syncDirectory(dirname(resolve(target)))
       } else {
-        await putFile(target, Buffer.from(content), { ...owner, mode: 0o644 })
+        await putFile(target, Buffer.from(content), { mode: 0o644, owner })
       }
     } catch (error) {
       // putFile wraps the system error, and mkdir does not.

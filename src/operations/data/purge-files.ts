@@ -1,5 +1,6 @@
 /* Deletes the files that a purge has selected, unless they have changed or are in use. */
-import { realpath, stat, unlink } from 'node:fs/promises'
+
+import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import type { SnapshotFile } from '../../datadir/data-files.ts'
 import { openFileCheck } from '../../datadir/open-file-check.ts'
@@ -9,6 +10,7 @@ import { confirmRemoved } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import type { Applied } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { unlink } from '../../support/owner/fs.ts'
 
 export interface FileToDelete {
   readonly file: string

@@ -1,11 +1,11 @@
 /* The lock on a check's state file, and the findings about that file. */
 
-import { access, constants, mkdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { type HealthState, writeHealthState } from '../../ensemble/state/state.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 import { withLock } from '../../support/lock.ts'
+import { makeDirectories } from '../../support/owner/fs.ts'
 
 /** Serializes runs for the same target. If the lock cannot be created (a full disk), the check runs without it. */
 export async function withStateLock<T>(file: string, waitMs: number, run: () => Promise<T>): Promise<T> {
@@ -16,7 +16,7 @@ export async function withStateLock<T>(file: string, waitMs: number, run: () => 
     return run()
   }
   try {
-    await mkdir(dirname(file), { recursive: true, mode: 0o700 })
+    await makeDirectories(dirname(file), 0o700)
     const result = await withLock(lock, once, waitMs)
     if (result !== 'busy') return result
   } catch (error) {
@@ -39,15 +39,8 @@ export async function writeState(file: string, state: Omit<HealthState, 'form'>)
 
 /** A note if the default directory cannot be created, as for a user without a home. The check then keeps no state. */
 export async function missingDirectory(file: string): Promise<Finding | undefined> {
-  let directory = dirname(file)
-  let code = await mkdir(directory, { recursive: true, mode: 0o700 }).then(() => undefined, systemErrorCode)
-  if (code === undefined) return undefined
-  // A recursive mkdir reports a read-only file system as ENOENT.
-  while (code === 'ENOENT' && directory !== dirname(directory)) {
-    directory = dirname(directory)
-    code = await access(directory, constants.W_OK).then(() => undefined, systemErrorCode)
-  }
-  return unwritten('info', `cannot create ${dirname(file)}: ${code ?? 'ENOENT'}`)
+  const code = await makeDirectories(dirname(file), 0o700).then(() => undefined, systemErrorCode)
+  return code === undefined ? undefined : unwritten('info', `cannot create ${dirname(file)}: ${code}`)
 }
 
 const unwritten = (severity: Finding['severity'], why: string): Finding =>

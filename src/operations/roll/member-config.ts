@@ -3,7 +3,7 @@
  * standard input because it may contain secrets. The file is replaced atomically, and keeps its owner and mode.
  */
 
-import { realpath, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { isIPv6 } from 'node:net'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { keysOf } from '../../config/file-membership.ts'
@@ -14,6 +14,7 @@ import { serverFiles } from '../../sandbox/files.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
+import { realPathForWrite } from '../../support/owner/control.ts'
 import { call, quoted } from '../../support/shell-words.ts'
 import { hostOf, readMemberFile } from './host-access.ts'
 import type { RollEnv } from './work.ts'
@@ -87,6 +88,7 @@ export async function writeConfig(member: RollMember, bytes: Uint8Array, env: Ro
     return
   }
   // Replace the target of a symbolic link, not the link itself.
-  const realFile = await realpath(file)
-  await putFile(realFile, bytes, await stat(realFile))
+  const realFile = realPathForWrite(file)
+  const stats = await stat(realFile)
+  await putFile(realFile, bytes, { mode: stats.mode, owner: stats })
 }

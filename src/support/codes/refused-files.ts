@@ -103,6 +103,11 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
     cause: 'It is on another file system than the bundle.',
     remedy: 'Move the directory manually, and retry.',
   },
+  'refused.link': {
+    summary: 'Root would write through a link that another user controls.',
+    cause: 'The link leads out of the files of that user, or a directory was replaced while zkops was writing to it.',
+    remedy: 'If you do not know the link, find out who made it, and remove it. Otherwise pass the path of its target.',
+  },
   'refused.other-place': {
     summary: 'The change would affect a file outside the data directory.',
     cause: 'The file is not a ZooKeeper data file, so zkops does not modify it.',

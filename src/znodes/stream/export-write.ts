@@ -1,10 +1,12 @@
 /* Writes an export. A file appears under its name only when it is complete and on disk. */
+
 import { createHash, randomBytes } from 'node:crypto'
-import { link, lstat, open, rename, rm } from 'node:fs/promises'
+import { lstat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { createFile, link, ownerOfResult, removeFile, rename } from '../../support/owner/fs.ts'
 import { DIRECTORY_HINT, EXPORT_VERSION, type ExportHeader, znodeLine } from './export-format.ts'
 import type { ZnodeRecord } from './record.ts'
 
@@ -38,7 +40,7 @@ export async function checkNewFile(file: string): Promise<void> {
 export async function writeExportFile(file: string, chunks: AsyncIterable<Buffer>): Promise<void> {
   const temporary = join(dirname(file), `.${basename(file)}.${randomBytes(4).toString('hex')}.zkops-new`)
   try {
-    const handle = await open(temporary, 'wx', 0o600)
+    const handle = await createFile(temporary, 0o600, ownerOfResult(0o600))
     try {
       for await (const chunk of chunks) await handle.writeFile(file.endsWith('.gz') ? gzipSync(chunk) : chunk)
       await handle.sync()
@@ -56,6 +58,6 @@ export async function writeExportFile(file: string, chunks: AsyncIterable<Buffer
       : 'Check that its directory exists, is writable and has free space.'
     throw new ZkopsError('stopped.output', `cannot write ${file} (${code})`, { file, hint, cause: error })
   } finally {
-    await rm(temporary, { force: true }).catch(() => {})
+    await removeFile(temporary).catch(() => {})
   }
 }

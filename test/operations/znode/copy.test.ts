@@ -44,17 +44,19 @@ test('no name leads outside the target or onto a value file, and every stored na
   expect(relativeFileOf(`/${'é'.repeat(128)}`)).toBeUndefined()
 })
 
-test('a download refuses unsafe names, secrets and existing data', () => {
+test('a download refuses unsafe names, secrets and existing data', async () => {
   const none = { count: 0, first: [] }
   const some = { count: 1, first: ['/a'] }
   expect(contentRefusal({ unsafe: some, secrets: none }, true)?.code).toBe('refused.output')
   expect(contentRefusal({ unsafe: none, secrets: some }, false)?.code).toBe('refused.secret')
   expect(contentRefusal({ unsafe: none, secrets: some }, true)).toBeUndefined()
   const directory = scratchDirectory()
-  expect(targetRefusal(directory, false)).toBeUndefined()
+  const tree = { isFile: false, longestPathBytes: 100 }
+  expect(await targetRefusal(directory, tree)).toBeUndefined()
+  expect((await targetRefusal(directory, { ...tree, longestPathBytes: 4096 }))?.code).toBe('refused.output')
   symlinkSync('missing', join(directory, 'link'))
-  expect(targetRefusal(directory, false)?.code).toBe('refused.target-exists')
-  expect(targetRefusal(join(directory, 'link'), true)?.code).toBe('refused.target-exists')
+  expect((await targetRefusal(directory, tree))?.code).toBe('refused.target-exists')
+  expect((await targetRefusal(join(directory, 'link'), { ...tree, isFile: true }))?.code).toBe('refused.target-exists')
 })
 
 test('an upload refuses an oversized file without reading it, and follows no link', () => {

@@ -1,9 +1,9 @@
 /* Measures the fsync latency of a directory for config detect. */
 
-import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileError } from '../../../support/errors.ts'
 import type { Int } from '../../../support/json-types.ts'
+import { createFile, removeFile } from '../../../support/owner/fs.ts'
 
 export interface FsyncLatency {
   readonly directory: string
@@ -26,7 +26,7 @@ export async function probeFsync(directory: string, signal: AbortSignal): Promis
   const file = join(directory, `.zkops-fsync-probe-${process.pid}`)
   const durationsMs: number[] = []
   try {
-    const handle = await open(file, 'wx', 0o600)
+    const handle = await createFile(file, 0o600)
     try {
       const bytes = Buffer.alloc(APPEND_BYTES, 1)
       const end = performance.now() + MAX_DURATION_MS
@@ -39,7 +39,7 @@ export async function probeFsync(directory: string, signal: AbortSignal): Promis
       }
     } finally {
       await handle.close()
-      await rm(file, { force: true })
+      await removeFile(file)
     }
   } catch (error) {
     throw fileError(error, directory)

@@ -3,7 +3,6 @@
  * together (change/files/swap-files.ts).
  */
 
-import { rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { AssertUnchanged } from '../../../change/files/change-lock.ts'
 import { runningRefusalAt } from '../../../change/files/guard.ts'
@@ -18,6 +17,7 @@ import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { type Applied, LOSES_NOTHING, throwIfRefused } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
+import { removeTree, rmdir } from '../../../support/owner/fs.ts'
 import type { DoctorOptions } from '../doctor/doctor.ts'
 import { type Examination, examine } from '../doctor/examine.ts'
 import { highestIntactZxid } from '../doctor/log-chain.ts'
@@ -42,7 +42,7 @@ export async function withStaging<T>(root: string, work: (directory: string) => 
   const directory = stagingDirectory(root)
   await removeLeftovers(dirname(directory))
   return work(directory).finally(async () => {
-    await rm(directory, { recursive: true, force: true })
+    await removeTree(directory)
     await rmdir(dirname(directory)).catch(() => {})
   })
 }

@@ -5,11 +5,11 @@
  *   item   => info | "[" info ("," item)* "]"               info => {"name","asize","dsize"}
  */
 
-import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { refuseForeignOverwrite } from '../../../datadir/overwrite-guard.ts'
 import { writeFully } from '../../../io/pieces.ts'
 import { fileError } from '../../../support/errors.ts'
+import { createFile, removeFile, rename } from '../../../support/owner/fs.ts'
 import { requireFound, type TreeSource } from '../../../znodes/source.ts'
 import { ncduItems, type WriteItem } from './ncdu-items.ts'
 
@@ -33,8 +33,8 @@ export async function ncduFile(
   let isFilled = false
   try {
     await refuseForeignOverwrite(file, EXPORT_PREFIX, 'valid ncdu export')
-    await rm(temporaryFile, { force: true })
-    const handle = await open(temporaryFile, 'wx')
+    await removeFile(temporaryFile)
+    const handle = await createFile(temporaryFile, 0o666)
     const write = (bytes: Uint8Array): void => writeFully(handle.fd, bytes)
     try {
       const metadata = JSON.stringify({ progname: 'zkops', progver: version, timestamp: Math.floor(Date.now() / 1000) })
@@ -48,7 +48,7 @@ export async function ncduFile(
   } catch (error) {
     throw fileError(error, file)
   } finally {
-    await rm(temporaryFile, { force: true })
+    await removeFile(temporaryFile)
   }
 }
 

@@ -3,11 +3,12 @@
  * the files.
  */
 
-import { statSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { existsSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import type { Connection } from '../../../change/znodes/connection.ts'
 import { tallyWarning } from '../../../change/znodes/findings.ts'
 import { tallyText } from '../../../change/znodes/tally.ts'
+import { VOLUME_ENTRIES } from '../../../datadir/names.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import {
   type Applied,
@@ -49,7 +50,7 @@ export async function planDownload(connection: Connection, options: DownloadOpti
     ...findingsOf(connection),
     ...tallyWarning('znode.ephemeral', ephemerals, `${tallyText(ephemerals, 'ephemeral znode')} will not be copied`),
   ]
-  const refused = contentRefusal(subtree, options.showSecrets) ?? targetRefusal(file, isFile)
+  const refused = contentRefusal(subtree, options.showSecrets) ?? (await targetRefusal(file, subtree))
   if (refused !== undefined) return refusedChange(plan, refused, findings)
 
   async function apply(): Promise<Applied> {
@@ -68,7 +69,7 @@ function destinationOf({ source, target }: DownloadOptions, isFile: boolean): st
 
 function downloadPlan(connection: Connection, source: Location, subtree: SpooledSubtree, file: string): Plan {
   const { znodes, bytes, sha256, isFile, restricted } = subtree
-  const undo = call('rm', ...(isFile ? [] : ['-r']), file)
+  const undo = isFile ? call('rm', file) : directoryUndo(file)
   const base = { ensemble: targetName(connection.target), path: source.path, chroot: connection.chroot, sha256 }
   const steps = [reversibleStep('write', file, `${plural(znodes, 'znode')}, ${bytes} B of data`)]
   const lostAclsNote = `Files do not keep the ACL of ${tallyText(restricted)}, so only this user may read the copy. "zkops znode export" keeps ACLs.`
@@ -76,6 +77,14 @@ function downloadPlan(connection: Connection, source: Location, subtree: Spooled
     makePlan({ kind: KIND, base, steps, loses: LOSES_NOTHING, undo }),
     restricted.count > 0 ? [lostAclsNote] : [],
   )
+}
+
+/** An existing directory stays, with the entries that its volume has of its own. */
+function directoryUndo(directory: string): string {
+  if (!existsSync(directory)) return call('rm', '-r', directory)
+  const kept = [...VOLUME_ENTRIES].filter((name) => existsSync(join(directory, name)))
+  const tests = ['-mindepth', '1', '-maxdepth', '1', ...kept.flatMap((name) => ['-not', '-name', name])]
+  return `${call('find', `${directory}/`, ...tests)} -exec rm -r {} +`
 }
 
 export function contentRefusal(

@@ -1,13 +1,20 @@
-/* Writes a subtree as local files. The copy is written beside its target, read back, and only then gets its name. */
+/* Writes a subtree as local files. The copy is written under a hidden name, read back, and only then moved into place. */
 
-import { createHash } from 'node:crypto'
-import { lstatSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { createHash, randomBytes } from 'node:crypto'
+import { lstatSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { jsonItems } from '../../../change/znodes/spool.ts'
+import { fillDirectory } from '../../../datadir/new-directory.ts'
+import type { Access } from '../../../datadir/output-access.ts'
+import { newStagingPath } from '../../../datadir/staging.ts'
+import { targetRefusal as directoryRefusal } from '../../../datadir/target-checks.ts'
 import { writeError } from '../../../io/replace-file.ts'
 import { type Refusal, refusal, throwIfRefused } from '../../../support/change.ts'
 import { attempt, ZkopsError } from '../../../support/errors.ts'
+import { asOwner } from '../../../support/owner/as-owner.ts'
+import { realPathForWrite } from '../../../support/owner/control.ts'
+import { createFile, makeDirectories, ownerOfResult, removeFile, rename } from '../../../support/owner/fs.ts'
 import { parentPath } from '../../../support/znode-path.ts'
 import { relativeFileOf, storedValue, storedZnodes, VALUE_FILE } from './layout.ts'
 import { addToHash, type SpooledSubtree, type SpooledZnode } from './spooled-subtree.ts'
@@ -15,32 +22,55 @@ import { addToHash, type SpooledSubtree, type SpooledZnode } from './spooled-sub
 /** The files are written synchronously, which is several times faster. A signal is noticed after this many. */
 const ZNODES_PER_TURN = 1024
 
-/** No local data is replaced, so that deleting the copy undoes it. */
-export function targetRefusal(file: string, isFile: boolean): Refusal | undefined {
-  const stats = attempt(() => lstatSync(file))
-  if (stats === undefined) return undefined
-  // Replacing the working directory would leave the user's shell in a deleted one.
-  const isReplaceable = !isFile && stats.isDirectory() && file !== process.cwd() && readdirSync(file).length === 0
-  if (isReplaceable) return undefined
-  return refusal('target-exists', `${file} already exists. Remove it, or name another target`)
+/** PATH_MAX of Linux, which includes the final zero byte. */
+const MAX_PATH_BYTES = 4096
+
+const OPEN: Access = { directory: 0o777, file: 0o666 }
+const PRIVATE: Access = { directory: 0o700, file: 0o600 }
+
+/** No local data is replaced, so that deleting the copy undoes it. Throws `refused.link`. */
+export async function targetRefusal(
+  file: string,
+  { isFile, longestPathBytes }: Pick<SpooledSubtree, 'isFile' | 'longestPathBytes'>,
+): Promise<Refusal | undefined> {
+  if (isFile && attempt(() => lstatSync(file)) !== undefined) {
+    return refusal('target-exists', `${file} already exists. Remove it, or name another target`)
+  }
+  const stagedPathBytes = Buffer.byteLength(newStagingPath(realPathForWrite(file))) + longestPathBytes
+  if (stagedPathBytes >= MAX_PATH_BYTES) {
+    return refusal('output', `a path below ${file} would be too long for a file. Use "zkops znode export"`)
+  }
+  return isFile ? undefined : directoryRefusal(file)
 }
 
 export async function installFiles(subtree: SpooledSubtree, file: string, signal: AbortSignal): Promise<void> {
-  let staging: string | undefined
+  const access = subtree.restricted.count + subtree.secrets.count > 0 ? PRIVATE : OPEN
+  if (subtree.isFile) return installFile(subtree, file, access)
+  await fillDirectory({ output: file, signal }, access, async ({ temporary }) => {
+    await writeFiles(subtree, temporary, access, signal).catch((error) => Promise.reject(downloadError(error, file)))
+    verifyFiles(subtree, temporary, file)
+  })
+}
+
+async function installFile(subtree: SpooledSubtree, file: string, access: Access): Promise<void> {
+  const copy = join(dirname(file), `.zkops-new-${randomBytes(4).toString('hex')}`)
+  const [znode] = jsonItems<SpooledZnode>(subtree.spool)
   try {
-    mkdirSync(dirname(file), { recursive: true })
-    staging = mkdtempSync(join(dirname(file), '.zkops-new-'))
-    const copy = join(staging, 'copy')
-    await writeFiles(subtree, copy, signal)
+    await makeDirectories(dirname(file))
+    const handle = await createFile(copy, access.file, ownerOfResult(access.file))
+    await handle.writeFile(znode![1]!, 'base64').finally(() => handle.close())
     verifyFiles(subtree, copy, file)
-    throwIfRefused(targetRefusal(file, subtree.isFile))
-    renameSync(copy, file)
+    throwIfRefused(await targetRefusal(file, subtree))
+    await rename(copy, file)
   } catch (error) {
-    throw writeError(error, file, 'Nothing was kept. Check that the parent directory is writable and has free space.')
+    throw downloadError(error, file)
   } finally {
-    if (staging !== undefined) rmSync(staging, { recursive: true, force: true })
+    await removeFile(copy).catch(() => {})
   }
 }
+
+const downloadError = (error: unknown, file: string): unknown =>
+  writeError(error, file, 'Nothing was kept. Check that the parent directory is writable and has free space.')
 
 /** Reads the staged `copy` back. `file` is its final name. */
 function verifyFiles(subtree: SpooledSubtree, copy: string, file: string): void {
@@ -55,32 +85,32 @@ function verifyFiles(subtree: SpooledSubtree, copy: string, file: string): void 
 
 /** A leaf with a value becomes a file. Any other znode becomes a directory, with its value, if any, in VALUE_FILE. */
 async function writeFiles(
-  { spool, restricted, secrets }: SpooledSubtree,
-  root: string,
+  { spool }: SpooledSubtree,
+  directory: string,
+  access: Access,
   signal: AbortSignal,
 ): Promise<void> {
-  const isPrivate = restricted.count + secrets.count > 0
-  const directoryMode = isPrivate ? 0o700 : 0o777
-  const fileMode = isPrivate ? 0o600 : 0o666
-  const write = ([path, value]: SpooledZnode, hasChildren: boolean): void => {
+  const write = (root: string, [path, value]: SpooledZnode, next: SpooledZnode | undefined): void => {
     const file = join(root, relativeFileOf(path)!)
-    if (hasChildren || value === null) mkdirSync(file, directoryMode)
+    // In tree order, the next znode shows whether a znode has children.
+    const hasChildren = next !== undefined && parentPath(next[0]) === path
+    if (path !== '/' && (hasChildren || value === null)) mkdirSync(file, access.directory)
     if (value === null) return
-    writeFileSync(hasChildren ? join(file, VALUE_FILE) : file, value, {
-      encoding: 'base64',
-      flag: 'wx',
-      mode: fileMode,
-    })
+    const options = { encoding: 'base64', flag: 'wx', mode: access.file } as const
+    writeFileSync(hasChildren ? join(file, VALUE_FILE) : file, value, options)
   }
 
-  // In tree order, the next znode shows whether a znode has children, so each is written one step late.
-  let previous: SpooledZnode | undefined
-  let count = 0
-  for (const znode of jsonItems<SpooledZnode>(spool)) {
-    if (previous !== undefined) write(previous, parentPath(znode[0]) === previous[0])
-    previous = znode
-    count++
-    if (count % ZNODES_PER_TURN === 0) await nextTurn(undefined, { signal })
+  const znodes = jsonItems<SpooledZnode>(spool)[Symbol.iterator]()
+  let znode: SpooledZnode | undefined = znodes.next().value
+  const writeSome = (root: string): void => {
+    for (let count = 0; znode !== undefined && count < ZNODES_PER_TURN; count++) {
+      const next: SpooledZnode | undefined = znodes.next().value
+      write(root, znode, next)
+      znode = next
+    }
   }
-  write(previous!, false)
+  while (znode !== undefined) {
+    await asOwner([`${directory}/.`], writeSome, { descends: true })
+    await nextTurn(undefined, { signal })
+  }
 }

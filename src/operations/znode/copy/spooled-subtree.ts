@@ -12,7 +12,7 @@ import { createSpool, type Spool } from '../../../change/znodes/spool.ts'
 import { record, type Tally, tally } from '../../../change/znodes/tally.ts'
 import { secretIn } from '../../../formats/payload/secrets.ts'
 import type { DownloadOptions } from './download.ts'
-import { relativeFileOf } from './layout.ts'
+import { relativeFileOf, VALUE_FILE } from './layout.ts'
 import { completeRecords } from './sources.ts'
 
 /** A path below the copied root, and its value in Base64. */
@@ -28,6 +28,8 @@ export interface SpooledSubtree {
   readonly secrets: Tally<string>
   /** The znodes whose name cannot be a file name. */
   readonly unsafe: Tally<string>
+  /** The length of the longest path of a file, relative to the copy. */
+  readonly longestPathBytes: number
   readonly spool: Spool
   readonly znodes: number
   readonly bytes: number
@@ -50,7 +52,7 @@ export async function readSubtree(
     secrets: tally<string>(),
     unsafe: tally<string>(),
   }
-  const totals = { znodes: 0, bytes: 0, isFile: false }
+  const totals = { znodes: 0, bytes: 0, longestPathBytes: 0, isFile: false }
   const spool = createSpool()
   const hash = createHash('sha256')
 
@@ -62,7 +64,9 @@ export async function readSubtree(
         continue
       }
       const relative = rebase(path, source.path, '/')
-      if (relativeFileOf(relative) === undefined) record(tallies.unsafe, path)
+      const file = relativeFileOf(relative)
+      if (file === undefined) record(tallies.unsafe, path)
+      else totals.longestPathBytes = Math.max(totals.longestPathBytes, Buffer.byteLength(`/${file}/${VALUE_FILE}`))
       if (!sameAcl(acl!, OPEN)) record(tallies.restricted, path)
       if (secretIn(Buffer.from(connection.real(path)), data) !== undefined) record(tallies.secrets, path)
 

@@ -1,0 +1,93 @@
+/* Answers who controls a path: who could make it lead to another file. */
+
+import { constants, lstatSync, readlinkSync, type Stats } from 'node:fs'
+import { dirname, isAbsolute, join } from 'node:path'
+import { attempt, ZkopsError } from '../errors.ts'
+
+/** The limit of Linux. */
+const MAX_LINKS = 40
+const STICKY = 0o1000
+
+export type Owner = Pick<Stats, 'uid' | 'gid'>
+
+export interface Control {
+  /** The path without links. Its end may not exist. */
+  readonly realPath: string
+  /** Undefined if the path does not exist. */
+  readonly stats: Stats | undefined
+  /** The owners, other than root, of the entries on the way. The first one controls the path. */
+  readonly users: readonly Owner[]
+  /** Whether a group or everybody can replace an entry on the way. */
+  readonly isShared: boolean
+  /** The first link that a user has placed, and that leads out of that user's files. */
+  readonly strayLink?: StrayLink | undefined
+}
+
+interface StrayLink {
+  readonly path: string
+  readonly uid: number
+  readonly target: string
+}
+
+export const isRoot = (): boolean => process.geteuid?.() === 0
+
+const entryOf = (path: string): Stats | undefined => attempt(() => lstatSync(path, { throwIfNoEntry: false }))
+
+/** In a sticky directory, such as /tmp, only the owner of an entry can replace it. */
+const isWritableByOthers = ({ mode }: Stats): boolean =>
+  (mode & (constants.S_IWGRP | constants.S_IWOTH)) !== 0 && (mode & STICKY) === 0
+
+/** Walks the path from the root directory as the kernel does, through every link. */
+export function controlOf(path: string): Control {
+  const users: Owner[] = []
+  let isShared = false
+  let strayLink: StrayLink | undefined
+  let linkCount = 0
+
+  function walk(start: string, rest: string): string {
+    let current = isAbsolute(rest) ? '/' : start
+    for (const name of rest.split('/')) current = enter(join(current, name))
+    return current
+  }
+
+  function enter(next: string): string {
+    const entry = entryOf(next)
+    if (entry === undefined) return next
+    if (entry.uid !== 0) users.push(entry)
+    if (entry.isDirectory() && isWritableByOthers(entry)) isShared = true
+    return entry.isSymbolicLink() && ++linkCount <= MAX_LINKS ? follow(next, entry) : next
+  }
+
+  function follow(link: string, entry: Stats): string {
+    const target = walk(dirname(link), attempt(() => readlinkSync(link)) ?? '')
+    // The owner of a directory can give any name to a link that root has made there.
+    const uid = entry.uid || (entryOf(dirname(link))?.uid ?? 0)
+    if (uid !== 0 && !belongsTo(uid, target)) strayLink ??= { path: link, uid, target }
+    return target
+  }
+
+  const realPath = walk('/', isAbsolute(path) ? path : `${process.cwd()}/${path}`)
+  return { realPath, stats: entryOf(realPath), users, isShared, strayLink }
+}
+
+/** Whether the user owns the entry at the real path, or the directory in which it is or would be created. */
+function belongsTo(uid: number, path: string): boolean {
+  let directory = dirname(path)
+  while (directory !== '/' && entryOf(directory) === undefined) directory = dirname(directory)
+  return [path, directory].some((candidate) => entryOf(candidate)?.uid === uid)
+}
+
+/** The control of a path at or below which zkops is about to write. Throws `refused.link` if root is led astray. */
+export function controlForWrite(path: string): Control {
+  const control = controlOf(path)
+  if (control.strayLink === undefined || !isRoot()) return control
+  const { path: link, uid, target } = control.strayLink
+  const message = `refusing to write through ${link}: uid ${uid} controls this link, but does not own its target ${target}`
+  throw new ZkopsError('refused.link', message, {
+    file: link,
+    hint: 'If you do not know the link, find out who made it, and remove it. Otherwise pass the path of its target.',
+  })
+}
+
+/** Use it instead of `realpath` before a write, because a resolved path no longer shows who has chosen it. */
+export const realPathForWrite = (path: string): string => controlForWrite(path).realPath
