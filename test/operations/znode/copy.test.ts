@@ -1,12 +1,24 @@
-import { mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import {
+  chownSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join, resolve } from 'node:path'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { createSpool } from '../../../src/change/znodes/spool.ts'
 import { contentRefusal } from '../../../src/operations/znode/copy/download.ts'
-import { targetRefusal } from '../../../src/operations/znode/copy/install-files.ts'
+import { installFiles, targetRefusal } from '../../../src/operations/znode/copy/install-files.ts'
 import { relativeFileOf, storedZnodes, VALUE_FILE, znodeNameOf } from '../../../src/operations/znode/copy/layout.ts'
 import { parseLocations } from '../../../src/operations/znode/copy/locations.ts'
 import { fileSource } from '../../../src/operations/znode/copy/sources.ts'
+import { addToHash } from '../../../src/operations/znode/copy/spooled-subtree.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 test.each([
@@ -57,6 +69,32 @@ test('a download refuses unsafe names, secrets and existing data', async () => {
   symlinkSync('missing', join(directory, 'link'))
   expect((await targetRefusal(directory, tree))?.code).toBe('refused.target-exists')
   expect((await targetRefusal(join(directory, 'link'), { ...tree, isFile: true }))?.code).toBe('refused.target-exists')
+})
+
+function subtreeOf(values: Record<string, string>) {
+  const spool = createSpool()
+  const hash = createHash('sha256')
+  for (const [path, value] of Object.entries(values)) {
+    spool.append(`${JSON.stringify([path, btoa(value)])},`)
+    addToHash(hash, path, Buffer.from(value))
+  }
+  const none = { count: 0 }
+  const isFile = Object.keys(values).length === 1
+  return { spool, isFile, sha256: hash.digest('hex'), restricted: none, secrets: none, longestPathBytes: 20 }
+}
+
+test('a download keeps an existing directory with its owner and mode', async () => {
+  const directory = scratchDirectory()
+  mkdirSync(join(directory, 'lost+found'))
+  if (process.getuid!() === 0) chownSync(directory, 4242, 4242)
+  const { ino, uid, mode } = statSync(directory)
+  const { signal } = new AbortController()
+  await installFiles(subtreeOf({ '/': 'top', '/a': 'inner', '/a/b': 'leaf' }), directory, signal)
+  await installFiles(subtreeOf({ '/': 'single' }), join(directory, 'c'), signal)
+  expect(statSync(directory)).toMatchObject({ ino, uid, mode })
+  expect(readdirSync(directory)).toEqual(['a', 'c', 'lost+found', VALUE_FILE])
+  const files = ['a/b', 'c'].map((name) => join(directory, name))
+  expect(files.map((file) => `${readFileSync(file)} ${statSync(file).uid}`)).toEqual([`leaf ${uid}`, `single ${uid}`])
 })
 
 test('an upload refuses an oversized file without reading it, and follows no link', () => {
