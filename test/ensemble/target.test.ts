@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, lchownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -6,6 +6,7 @@ import type { LiveOptions } from '../../src/config/inventory/target.ts'
 import { findInventory } from '../../src/ensemble/inventory/find.ts'
 import { passwordOf } from '../../src/ensemble/inventory/password.ts'
 import { readInventory } from '../../src/ensemble/inventory/read.ts'
+import { throughExec } from '../../src/net/remote/command.ts'
 import { findTarget } from '../helpers/cli/target.ts'
 
 let root: string
@@ -165,6 +166,34 @@ describe('inventory search', () => {
       'the file belongs to another user → If you trust the file, pass --inventory /zkops.yaml',
     )
     expect(await error({}, { SUDO_UID: '12345' })).toBe('none')
+  })
+
+  test.skipIf(process.getuid!() !== 0)('an inventory in the directory of another user is not used', async () => {
+    symlinkSync(write('real/zkops.yaml', TWO), join(place().directory, 'zkops.yaml'))
+    expect(await error({})).toBe('none')
+    for (const [path, subject] of [
+      ['work/zkops.yaml', 'the link'],
+      ['work', 'the directory /work'],
+      ['real', 'the directory /real'],
+    ]) {
+      lchownSync(join(root, path), 12_345, 12_345)
+      expect(await error({})).toContain(`${subject} belongs to another user`)
+      lchownSync(join(root, path), 0, 0)
+    }
+  })
+
+  test('a relative program belongs to the real file of the inventory', async () => {
+    const servers = `[{id: 1, host: a, exec: "./run {host}"}, {id: 2, host: b, exec: "ssh -F x/y b"}, {id: 3, host: c}]`
+    const file = write('my site/zkops.yaml', `ensembles: {prod: {servers: ${servers}, restart: bin/restart}}`)
+    symlinkSync(file, join(root, 'zkops.yaml'))
+    const directory = `'${root}/my site'`
+    const found = (await target()).servers
+    expect(found.map(({ exec, restart }) => [exec, restart.command])).toEqual([
+      [`${directory}/run {host}`, 'bin/restart'],
+      ['ssh -F x/y b', 'bin/restart'],
+      [null, `${directory}/bin/restart`],
+    ])
+    expect(throughExec('true', found[0].exec, found[0]).program).toBe(`${root}/my site/run`)
   })
 
   test('a directory or a broken link is not an inventory', async () => {

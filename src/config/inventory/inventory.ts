@@ -54,7 +54,7 @@ export interface InventoryServer {
   readonly ordinal?: number
   /** A command prefix, to which a shell command is appended as the last argument. */
   readonly exec: string | null
-  /** `exec` before the context and namespace were added. Records of earlier releases have its hash. */
+  /** `exec` as written, without a directory, context or namespace. Records of earlier releases have its hash. */
   readonly unpinnedExec?: string | undefined
   /** Why no way to this member was found from an address. Every command on it fails with this message. */
   readonly execProblem?: string | undefined

@@ -1,5 +1,5 @@
 /* Finds zkops.yaml. A command that has none need not load the YAML parser. */
-import { constants, existsSync, statSync } from 'node:fs'
+import { constants, existsSync, lstatSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
 import type { SearchContext } from './search-context.ts'
@@ -21,15 +21,23 @@ export function findInventory({ directory: startDirectory, home, environment }: 
 
 /** An inventory names programs to run, so one that another user could have planted is not used automatically. */
 function refuseForeign(file: string, { SUDO_UID }: SearchContext['environment']): void {
-  const { uid, mode } = statSync(file)
-  const trusted = isTrustedOwner(uid, SUDO_UID)
-  const isWorldWritable = (mode & constants.S_IWOTH) !== 0
-  if (trusted && !isWorldWritable) return
-  const why = trusted ? 'the file is world-writable' : 'the file belongs to another user'
+  const why = distrustOf(file, SUDO_UID)
+  if (why === undefined) return
   throw new ZkopsError('refused.foreign-inventory', `refusing to use ${file} automatically: ${why}`, {
     file,
     hint: `If you trust the file, pass --inventory ${file}`,
   })
+}
+
+/** The owner of a directory can replace the file, and the programs beside it. */
+function distrustOf(file: string, sudoUid: string | undefined): string | undefined {
+  const realFile = realpathSync(file)
+  const isForeign = (path: string): boolean => !isTrustedOwner(lstatSync(path).uid, sudoUid)
+  if (isForeign(realFile)) return 'the file belongs to another user'
+  if (isForeign(file)) return 'the link belongs to another user'
+  const directory = [realpathSync(dirname(file)), dirname(realFile)].find(isForeign)
+  if (directory !== undefined) return `the directory ${directory} belongs to another user`
+  return statSync(realFile).mode & constants.S_IWOTH ? 'the file is world-writable' : undefined
 }
 
 /** Root, the caller, and the user who has run sudo. A platform without uids trusts every owner. */

@@ -73,7 +73,7 @@ export function pinServer(server: InventoryServer, scope: Scope): InventoryServe
   }
   return {
     ...server,
-    ...(exec === null ? {} : { exec: pinExec(exec, scope), unpinnedExec: exec }),
+    ...(exec === null ? {} : { exec: pinExec(exec, scope), unpinnedExec: server.unpinnedExec ?? exec }),
     restart: pin(restart),
     stop: pin(stop),
     start: pin(start),
