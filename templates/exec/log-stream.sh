@@ -3,7 +3,7 @@
 #   list SINCE EXCLUDED PATTERN…   the sections "now TIME", "file SIZE MODIFIED xHEAD PATH", "denied PATH" and "packed PATH"
 #   file PATH HEAD OFFSET LENGTH   the uncompressed bytes; exits with 9 if the file no longer begins with HEAD
 #   journal FLAG…                  the entries, and then their cursor
-# HEAD is the start of a file in hexadecimal. "section" comes from src/net/remote/frame.ts.
+# A PATTERN may begin with "owned:UID:". HEAD is the start of a file in hexadecimal. "section" comes from src/net/remote/frame.ts.
 # shellcheck disable=SC2010,SC2012,SC2086 # Patterns are expanded on purpose, and ls sorts by time.
 IFS="
 "
@@ -29,12 +29,16 @@ content() {
 
 beginning() { content "$1" 2>/dev/null | head -c 256 | od -An -v -tx1 | tr -d " \n"; }
 
+# Lists the files that match the pattern $2 and belong to the uid $1 or to root.
+owned() { _uid=$1; set -- $2; [ ! -e "$1" ] || stat -c "%u %n" "$@" | sed -n -e "s|^0 /|/|p" -e "s|^$_uid /|/|p"; }
+
 list() {
   since=$1 excluded=$2 patterns=
   shift 2
   section now "$(date +%s)"
   for source do
     [ ! -d "$source" ] || source="$source/*"
+    case $source in owned:*) source=${source#owned:}; source=$(owned "${source%%:*}" "${source#*:}") ;; esac
     patterns=$patterns$IFS$source
   done
   ls -1dtL $patterns 2>/dev/null | grep -v -E "$excluded" | uniq | while IFS= read -r file; do

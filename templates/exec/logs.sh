@@ -1,7 +1,7 @@
 #!/bin/sh
 # Prints the logs of one member for "zkops diagnose --collect": logs.sh SINCE LATEST BYTES EXCLUDED SOURCE…
 # Files that were last written before the Unix time SINCE are skipped, except for the newest six if LATEST is "yes".
-# A SOURCE is "journal:UNIT" or a path pattern, and EXCLUDED is a regular expression for the paths to skip.
+# A SOURCE is "journal:UNIT", a path pattern or "owned:UID:PATTERN". EXCLUDED is a regular expression for the paths to skip.
 # The script only reads.
 # "section" and "try" come from src/net/remote/frame.ts, and src/operations/diagnose/collect/log-sections.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2086,SC3013 # Patterns are expanded on purpose, ls sorts by time, and every shell has -ef.
@@ -34,10 +34,14 @@ closed() {
   done
 }
 
+# Lists the files that match the pattern $2 and belong to the uid $1 or to root.
+owned() { _uid=$1; set -- $2; [ ! -e "$1" ] || stat -c "%u %n" "$@" | sed -n -e "s|^0 /|/|p" -e "s|^$_uid /|/|p"; }
+
 patterns=
 for source do
   case $source in
     journal:*) ! command -v journalctl >/dev/null || journal "${source#journal:}" ;;
+    owned:*) source=${source#owned:}; patterns=$patterns$IFS$(owned "${source%%:*}" "${source#*:}"); closed "${source#*:}" ;;
     *) [ ! -d "$source" ] || source="$source/*"; patterns=$patterns$IFS$source; closed "$source" ;;
   esac
 done
@@ -77,4 +81,5 @@ send() {
   [ -z "$unpack" ] || size=$((size * 20))
   left=$((left - (size < limit ? size : limit)))
 }
-[ -z "$patterns" ] || ls -1dtL $patterns 2>/dev/null | grep -v -E "$excluded" | while IFS= read -r file; do send "$file" || break; done
+set -- $patterns
+[ $# = 0 ] || ls -1dtL "$@" 2>/dev/null | grep -v -E "$excluded" | while IFS= read -r file; do send "$file" || break; done

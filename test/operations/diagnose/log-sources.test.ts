@@ -1,5 +1,9 @@
+import { chownSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
+import { packagedScript, runScript } from '../../../src/net/remote/script.ts'
 import { certainSources, logSources } from '../../../src/operations/diagnose/collect/log-sources.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const surveyOf = (installation: object) => ({
   installation: { units: [], undecidedUnits: [], ...installation },
@@ -23,4 +27,25 @@ test.each([
     read.map((unit) => `journal:${unit}`),
   )
   expect([...certainSources(survey)]).toEqual(certain.map((unit) => `journalctl -u ${unit}`))
+})
+
+test.skipIf(process.getuid?.() !== 0).each([
+  ['logs', ['0', 'yes', '1000', '^$']],
+  ['log-stream', ['list', '0', '^$']],
+])("%s.sh takes a guessed log only from root or the server's user", async (script, options) => {
+  const directory = scratchDirectory()
+  for (const uid of [0, 4242, 42_420]) {
+    writeFileSync(join(directory, `zookeeper-${uid}.log`), 'line\n')
+    chownSync(join(directory, `zookeeper-${uid}.log`), uid, uid)
+  }
+  const files = { config: { path: join(directory, 'zoo.cfg') } }
+  const sources = logSources({ ...surveyOf({}), files, user: { uid: 4242, origin: 'service' } })
+  const args = [...options, ...sources.filter((source) => source.includes(directory))]
+  const { sections } = await runScript({ exec: null }, packagedScript(script), {
+    args,
+    name: 'exec',
+    signal: new AbortController().signal,
+  })
+  const names = sections.filter(({ kind }) => kind === 'file').map(({ detail }) => basename(detail))
+  expect(names.sort()).toEqual(['zookeeper-0.log', 'zookeeper-4242.log'])
 })

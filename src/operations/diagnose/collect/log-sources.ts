@@ -33,7 +33,7 @@ const SHARED_DIRECTORIES = ['/logs', '/var/log', '/var/log/kafka', '/var/log/sup
 const STDERR_DESCRIPTOR = 2
 const MAX_SOURCES = 100
 
-/** Returns shell patterns of absolute paths, and `journal:UNIT`. */
+/** Returns shell patterns of absolute paths, `owned:UID:PATTERN` for the files of that user or root, and `journal:UNIT`. */
 export function logSources(survey: Survey): readonly string[] {
   const { openLogs, redirections } = outputsOf(survey)
   const declaredDirectories = logDirectories(survey).map(escapeGlob)
@@ -46,7 +46,7 @@ export function logSources(survey: Survey): readonly string[] {
     // The open files of a running server are reliable, whereas guesses could match another server's logs on the host.
     ...(openLogs.length > 0 ? [] : guessedPatterns(survey)),
   ]
-  const paths = patterns.filter((pattern) => pattern.startsWith('/') && !/[\0\n$]/.test(pattern))
+  const paths = patterns.filter((pattern) => /^(owned:\d+:)?\//.test(pattern) && !/[\0\n$]/.test(pattern))
   return [...new Set([...unitsOf(survey).map((unit) => `journal:${unit}`), ...paths])].slice(0, MAX_SOURCES)
 }
 
@@ -89,7 +89,7 @@ function unitsOf({ installation }: Survey): readonly string[] {
   return names.length > 0 ? names : ['*zookeeper*']
 }
 
-function guessedPatterns({ files: { config }, process }: Survey): readonly string[] {
+function guessedPatterns({ files: { config }, process, user, callerUid }: Survey): readonly string[] {
   const cwd = process?.cwd
   const configDirectories = config === undefined ? [] : [posix.dirname(config.path)]
   const homes = configDirectories.map((directory) => posix.dirname(directory))
@@ -98,11 +98,15 @@ function guessedPatterns({ files: { config }, process }: Survey): readonly strin
     ...homes.flatMap((home) => [home, `${home}/bin`, `${home}/logs`]),
     ...(cwd ? [cwd] : []),
   ]
-  return [
+  const ownPatterns = [
     ...USUAL_DIRECTORIES.flatMap((directory) => logsIn(directory, ALL_LOGS)),
-    ...[...nearbyDirectories.map((path) => escapeGlob(posix.normalize(path))), ...SHARED_DIRECTORIES].flatMap(
-      (directory) => logsIn(directory, ZOOKEEPER_LOGS),
-    ),
+    ...nearbyDirectories.flatMap((path) => logsIn(escapeGlob(posix.normalize(path)), ZOOKEEPER_LOGS)),
     ...configDirectories.map((directory) => `${escapeGlob(directory)}/server.log*`),
   ]
+  const sharedPatterns = SHARED_DIRECTORIES.flatMap((directory) => logsIn(directory, ZOOKEEPER_LOGS))
+
+  // The log of a server whose data directory has the wrong owner is the one that explains its failure.
+  const isUserKnown = user !== undefined && user.origin !== 'directory-owner'
+  const owned = (pattern: string): string => `owned:${user?.uid ?? callerUid ?? 0}:${pattern}`
+  return [...(isUserKnown ? ownPatterns.map(owned) : ownPatterns), ...sharedPatterns.map(owned)]
 }
