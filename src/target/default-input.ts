@@ -6,15 +6,22 @@
 import { isAbsolute } from 'node:path'
 import type { TargetBase } from '../config/inventory/build-target.ts'
 import type { LiveOptions, Selector } from '../config/inventory/target.ts'
+import type { FoundServer } from '../ensemble/discovery/report.ts'
 import { isLocalHost } from '../hosts/member-host.ts'
 import { reportChosenTarget } from '../support/chosen-target.ts'
 import { ignoreKinds, ZkopsError } from '../support/errors.ts'
 import { type HostAddress, THIS_HOST } from '../support/host-address.ts'
+import { controlOf } from '../support/owner/control.ts'
 import type { Resolver } from './resolver.ts'
 import { selectTargetSource } from './select.ts'
 
 /** The flags that stand for the default input. */
-export type DefaultInput = Selector & { readonly member?: number; readonly config?: string }
+export type DefaultInput = Selector & { readonly member?: number; readonly config?: string } & ServerUid
+
+export interface ServerUid {
+  /** The user, other than root, whose process or home directory has supplied `config`. */
+  readonly serverUid?: number | undefined
+}
 
 export interface InputNeed {
   /** This host's files are read in place if that is possible. Otherwise its server is a member, which zkops can stop. */
@@ -57,10 +64,10 @@ async function addressedInput(
   targets: Resolver,
 ): Promise<DefaultInput> {
   if (address.scheme === 'local') {
-    const { config, hasAllMembers } = await localFiles(address, selector, need)
+    const { config, serverUid, hasAllMembers } = await localFiles(address, selector, need)
     if (hasAllMembers) return { connect: THIS_HOST }
     // The explicit undefined clears --connect when the result is merged into the command's flags.
-    if (config !== undefined) return { config, connect: undefined }
+    if (config !== undefined) return { config, serverUid, connect: undefined }
   }
   const { addressedMember } = await import('./own-member.ts')
   const target = await targets.hosts(selector)
@@ -73,15 +80,15 @@ async function inputOfThisHost(
   need: InputNeed,
   targets: Resolver,
 ): Promise<DefaultInput | undefined> {
-  const { hasServer, config, hasAllMembers } = await localFiles({ scheme: 'local' }, selector, need)
+  const { hasServer, config, serverUid, hasAllMembers } = await localFiles({ scheme: 'local' }, selector, need)
   if (!hasServer) return undefined
   if (hasAllMembers) return { connect: THIS_HOST }
-  if (config !== undefined) return { config }
+  if (config !== undefined) return { config, serverUid }
   const { localMember } = await import('./own-member.ts')
   return localMember({ ...selector, connect: THIS_HOST }, targets)
 }
 
-interface LocalFiles {
+interface LocalFiles extends ServerUid {
   readonly hasServer: boolean
   /** The zoo.cfg of this host's server, if its files are to be read in place. */
   readonly config?: string
@@ -105,7 +112,14 @@ async function localFiles(
   const { settings } = server.settings
   const hasAbsolutePaths = ['dataDir', 'dataLogDir'].every((key) => isAbsolute(settings.get(key)?.value || '/'))
   const readsInPlace = inPlace && !selector.sudo && hasAbsolutePaths
-  return readsInPlace ? { hasServer: true, config: server.config } : { hasServer: true }
+  const serverUid = supplierOf(server) || undefined
+  return readsInPlace ? { hasServer: true, config: server.config, serverUid } : { hasServer: true }
+}
+
+/** Any user can start a process, or leave an installation in a home directory. */
+function supplierOf({ process, origin, config }: FoundServer): number | undefined {
+  const isInHome = origin === 'usual' && config.startsWith('/home/')
+  return isInHome ? controlOf(config).users[0]?.uid : process?.uid
 }
 
 /** Empty if the inventory has no way to any member's files. Throws `usage` if the user has to choose. */

@@ -12,7 +12,7 @@ show() {
   while [ ! -e "$above" ] && [ -n "$above" ]; do case $above in */*) above=${above%/*} ;; *) above= ;; esac; done
   if [ -n "$2" ] && [ "$above" != "$2" ] && [ -x "$above/" ]; then section "$1" missing "$2"; else section "$1" denied "$2"; fi
 }
-placement() { section placement; grep -h -e ^NSpid: -e ^Uid: -e "^[0-9]*:" "$1/status" "$1/cgroup"; }
+placement() { section placement; grep -h -e ^NSpid: -e ^Uid: -e ^Gid: -e ^Groups: -e ^CapEff: -e "^[0-9]*:" "$1/status" "$1/cgroup"; }
 
 # Sets "path" to the setting $1. Without the server's working directory, a relative path is sought near the configuration.
 locate() {
@@ -23,6 +23,8 @@ locate() {
   done
   path=$base/$path
 }
+
+owners() { if [ -n "$process" ] && [ -n "$path" ]; then section owners; ls -ldnL "$path" "$path/version-2" 2>/dev/null; fi; }
 
 resolve_members() {
   set -- $(sed -n "s/^[[:space:]]*server[.][0-9]*[[:space:]=:]*\([A-Za-z0-9_][A-Za-z0-9._-]*\):.*/\1/p" "$@")
@@ -41,7 +43,10 @@ describe() {
   locate dynamicConfigFile
   [ -z "$path" ] || show dynamic "$path" 16777216
   [ -z "$resolves" ] || resolve_members "$config" ${path:+"$path"}
+  locate dataLogDir
+  owners
   locate dataDir
+  owners
   [ -n "$path" ] || return 0
   show myid "$path/myid" 64
   [ ! -d "$path/version-2" ] || section data

@@ -10,6 +10,7 @@ import { MEMBER_TARGET, memberFilesRequest } from '../../cli/flags/member-change
 import { type PurgeChange, planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
+import type { ServerUid } from '../../target/default-input.ts'
 
 export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
@@ -46,6 +47,7 @@ export default class DataPurge extends ChangeCommand {
       keep: flags.keep,
       keepForMs: flags['keep-for'],
       hasDefaultRetention,
+      serverUid: (flags as ServerUid).serverUid,
       ...this.input(flags),
     }
 

@@ -5,7 +5,7 @@ import type { Executor } from '../../net/remote/command.ts'
 import { packagedScript, runScript, type ScriptResult } from '../../net/remote/script.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { candidatesIn } from './choose.ts'
+import { candidatesIn, hasDoubtfulProcess } from './choose.ts'
 import { confirmPeer } from './confirm-peer.ts'
 import type { Reach, Search, Way } from './model.ts'
 import { type FoundServer, type HostReport, parseReport } from './report.ts'
@@ -81,7 +81,7 @@ export async function askNamed(way: Way, search: Search, config?: string): Promi
   const report = await listServers(
     way,
     search,
-    (runningReport) => candidatesIn(runningReport, config).length > 0,
+    (runningReport) => candidatesIn(runningReport, config).length > 0 && !hasDoubtfulProcess(runningReport),
     config,
   )
   if (!(report instanceof ZkopsError)) return report

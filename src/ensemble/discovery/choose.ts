@@ -14,6 +14,16 @@ function isSandbox({ config, settings }: FoundServer): boolean {
   return /\/server\.\d+\/zoo\.cfg$/.test(config) && logging === `${posix.dirname(config)}/logback.xml`
 }
 
+/** A server whose directories have the wrong owner still counts if a service has its zoo.cfg. */
+function isLookalike({ cannotWriteData, realConfig }: FoundServer, { servers }: HostReport): boolean {
+  const isInstalled = servers.some((other) => other.origin === 'service' && other.realConfig === realConfig)
+  return cannotWriteData === true && !isInstalled
+}
+
+/** Whether only the search for installations can tell a server from a lookalike. */
+export const hasDoubtfulProcess = (report: HostReport): boolean =>
+  outsideContainers(report).some(({ cannotWriteData }) => cannotWriteData)
+
 export const configOf = (address: HostAddress): string | undefined => ('config' in address ? address.config : undefined)
 
 /**
@@ -24,7 +34,9 @@ export const configOf = (address: HostAddress): string | undefined => ('config' 
 export function candidatesIn(report: HostReport, config?: string): readonly FoundServer[] {
   const hostServers = outsideContainers(report)
   if (config !== undefined) return candidatesWithConfig(hostServers, config)
-  const runningServers = hostServers.filter((server) => server.process !== undefined && !isSandbox(server))
+  const runningServers = hostServers.filter(
+    (server) => server.process !== undefined && !isSandbox(server) && !isLookalike(server, report),
+  )
   if (runningServers.length === 0) return stoppedCandidates(report)
 
   const expectedServers = hostServers.filter((server) => shouldRun(server, report))

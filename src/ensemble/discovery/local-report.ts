@@ -5,7 +5,9 @@ import { dirname, resolve } from 'node:path'
 import { readBytes } from '../../config/files/server-view.ts'
 import { lastEntries, parseProperties } from '../../config/java/properties.ts'
 import { type LocalProcess, localServers } from '../../datadir/installation/processes.ts'
+import { statOf } from '../../datadir/resolve/stores.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
+import { directoryLine } from './lookalike.ts'
 import { type HostReport, parseReport, type ReportSection } from './report.ts'
 
 const section = (kind: string, detail = '', body = ''): ReportSection => ({ kind, detail, body })
@@ -30,6 +32,11 @@ function fileSection(kind: string, path: string): ReportSection {
   return section(kind, `${bytes === 'missing' ? 'missing' : 'denied'} ${path}`)
 }
 
+function ownersOf(root: string): ReportSection {
+  const directories = [root, `${root}/version-2`].flatMap((path) => statOf(path) ?? [])
+  return section('owners', '', directories.map(directoryLine).join(''))
+}
+
 function describe({ pid, words, cwd, config = '' }: LocalProcess): readonly ReportSection[] {
   const file = fileSection('config', config)
   const entries = lastEntries(parseProperties(Buffer.from(file.body, 'latin1')))
@@ -49,5 +56,5 @@ function describe({ pid, words, cwd, config = '' }: LocalProcess): readonly Repo
   if (dynamic !== undefined) sections.push(fileSection('dynamic', dynamic))
   if (dataDir !== undefined) sections.push(fileSection('myid', `${dataDir}/myid`))
   if (dataDir !== undefined && existsSync(`${dataDir}/version-2`)) sections.push(section('data'))
-  return sections
+  return [...sections, ...[dataDir, locate('dataLogDir')].flatMap((root) => (root === undefined ? [] : ownersOf(root)))]
 }

@@ -2,7 +2,7 @@
  * What a host or a container says about its servers. Pure. templates/exec/discover.sh prints these sections:
  *
  *   host NAME                  its addresses follow
- *   placement                  the Uid and NSpid lines and the control groups of the script, or of a server's process
+ *   placement                  the ids, the NSpid line and the control groups of the script, or of a server's process
  *   hidden                     the processes of other users cannot be seen
  *   units                      the output of systemctl show for the units that may be down
  *   unit NAME CONFIG           the configuration that a unit starts
@@ -10,6 +10,7 @@
  *   process PID                its arguments follow
  *   KIND STATUS PATH           its config, dynamic or myid file
  *   resolved NAME...           the output of getent ahosts for the members' names
+ *   owners                     the output of ls -ldn for a process's dataDir or dataLogDir, and for its version-2
  *   data                       its dataDir has a version-2
  */
 import { isIP } from 'node:net'
@@ -22,6 +23,7 @@ import { type Section, utf8 } from '../../net/remote/frame.ts'
 import { groupBy } from '../../support/group.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { downUnitsIn } from './down-units.ts'
+import { cannotWriteData } from './lookalike.ts'
 
 export type ReportSection = Pick<Section, 'kind' | 'detail' | 'body'>
 
@@ -32,6 +34,8 @@ export interface FoundServer {
   readonly config: string
   readonly realConfig: string
   readonly process?: { readonly pid: number; readonly uid: number | undefined } | undefined
+  /** The user of its process could not write the directories that the configuration names. */
+  readonly cannotWriteData?: boolean
   /** The address of its container, if it runs in one below this host. It has a placeholder if the name is unknown. */
   readonly container?: string | undefined
   /** Undefined if `unread` is set. */
@@ -108,12 +112,14 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
   const placement = sectionOf(sections, 'placement')?.body ?? ''
   const id = MYID_NUMBER.exec(myid?.body ?? '')?.[1]
   const unread = unreadFile(config, dynamic)
+  const listings = sections.filter(({ kind }) => kind === 'owners').map(({ body }) => body)
   const hasData = id !== undefined || sectionOf(sections, 'data') !== undefined
   return {
     origin: origin as FoundServer['origin'],
     config: withoutBinDetour(config.path),
     realConfig: realConfig || config.path,
     process: process === undefined ? undefined : { pid: Number(process.detail), uid: uidIn(placement) },
+    cannotWriteData: cannotWriteData(placement, listings),
     container: process === undefined ? undefined : containerOf(placement, ownPlacement),
     settings: unread === undefined ? settingsFrom(config, dynamic, utf8(process?.body ?? '').split('\n')) : undefined,
     unread,

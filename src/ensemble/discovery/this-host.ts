@@ -9,7 +9,7 @@ import { addressesOf } from '../../net/lookup.ts'
 import type { HostAddress } from '../../support/host-address.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { addressForAllHosts } from '../all-hosts.ts'
-import { type Choice, candidatesIn, chooseServer, configOf, unreadError } from './choose.ts'
+import { type Choice, candidatesIn, chooseServer, configOf, hasDoubtfulProcess, unreadError } from './choose.ts'
 import { confirmPeer } from './confirm-peer.ts'
 import { localDownUnits } from './down-units.ts'
 import { localReport } from './local-report.ts'
@@ -42,7 +42,8 @@ export async function askThisHost(address: HostAddress, search: Search): Promise
   const isIdentified = (server: FoundServer): boolean => memberIdOf({ server, report }) !== undefined
   const isLocalReportEnough =
     runningServers.length > 0 && runningServers.every(isIdentified) && !search.sudo && !search.isThorough
-  const needsScript = !isLocalReportEnough || (config === undefined && (await localDownUnits()).length > 0)
+  const needsScript =
+    !isLocalReportEnough || hasDoubtfulProcess(report) || (config === undefined && (await localDownUnits()).length > 0)
   if (needsScript && existsSync('/proc/self')) {
     const { askNamed } = await import('./ask.ts')
     report = await askNamed(wayToThisHost(search), search, config)

@@ -1,6 +1,7 @@
 /* The checks before a purge. Each returns the change that replaces the purge, or undefined if it may proceed. */
 
 import { basename } from 'node:path'
+import { mayWriteTo } from '../../datadir/access/local-user.ts'
 import { type LogFile, logsFrom, rootOf, type SnapshotFile } from '../../datadir/data-files.ts'
 import { directoryArguments } from '../../datadir/disk-full.ts'
 import { GAP_CODES } from '../../datadir/read/order-findings.ts'
@@ -19,9 +20,16 @@ import { countValid, damageRefusal } from './purge-window.ts'
 
 /** A purge cannot be verified without the transaction logs. */
 export function checkDirectories(
-  { location, snapshots, serverLogs, noOpPlan }: PurgeScope,
+  { location, options, snapshots, serverLogs, noOpPlan }: PurgeScope,
   findings: readonly Finding[],
 ): PurgeChange | undefined {
+  // The user may have changed the configuration since it was chosen.
+  const { serverUid = 0 } = options
+  const foreign = [location.snapshots, location.logs].find((directory) => !mayWriteTo(serverUid, directory))
+  if (foreign !== undefined) {
+    const why = `the server that was found belongs to uid ${serverUid}, which cannot write to ${foreign}. If that is its directory, pass its zoo.cfg with --config`
+    return refusedChange(noOpPlan, refusal('other-user', why), findings)
+  }
   if (serverLogs.length === 0 && snapshots.length > 0) {
     // A server writes a snapshot when it starts an epoch, and its first log only with the first transaction.
     const isUnused =

@@ -52,6 +52,8 @@ export interface PurgeOptions extends ReadOptions, LayoutOptions {
   readonly keepForMs?: number | undefined
   /** Without `keep` and `keepForMs`, the server's own retention applies. */
   readonly hasDefaultRetention?: boolean | undefined
+  /** The user who has supplied a configuration that was found, not given. */
+  readonly serverUid?: number | undefined
 }
 
 export interface PurgeChange extends OfflineChange {

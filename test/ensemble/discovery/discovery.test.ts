@@ -55,6 +55,30 @@ describe('the server of a host', () => {
     words: 'java\n-Dlogback.configurationFile=/s/server.1/logback.xml\norg.apache.zookeeper.server.ZooKeeperServerMain',
   }
 
+  const STRANGER = 'Uid:\t7\t7\t7\t7\nGid:\t7\t7\t7\t7\nGroups:\t50\nCapEff:\t0000000000000000'
+  const strangerWith = (...listings) => [
+    ...server({ ...other, placement: STRANGER }),
+    ...listings.map((listing) => section('owners', '', listing)),
+  ]
+
+  test.each([
+    ['a private directory of another user', ['drwx------ 2 8 8'], '/a/zoo.cfg'],
+    ['its own dataDir, but a foreign dataLogDir', ['drwx------ 2 7 7', 'drwxrwxr-x. 2 8 8'], '/a/zoo.cfg'],
+    ['a foreign version-2 in an open directory', ['drwxrwxrwt 2 0 0\ndrwxr-xr-x 2 8 8'], '/a/zoo.cfg'],
+    ['a version-2 that root has left', ['drwx------ 2 7 7\ndrwxr-xr-x 2 0 0'], '/b/zoo.cfg'],
+    ['a directory of its group', ['drwxrws--- 2 0 50'], '/b/zoo.cfg'],
+    ['a directory with an ACL', ['drwxrwx---+ 2 0 0'], '/b/zoo.cfg'],
+    ['directories that cannot be seen', [''], '/b/zoo.cfg'],
+  ])('beside a stopped service, a process with %s', (_, listings, config) => {
+    const report = host(strangerWith(...listings), server({ origin: 'service' }))
+    expect(chooseServer(report, LOCAL).server.config).toBe(config)
+  })
+
+  test('an installed server whose directory has the wrong owner is still seen to run', () => {
+    const report = host(strangerWith('drwxr-xr-x 2 0 0'), server({ origin: 'service', ...other }))
+    expect(chooseServer(report, LOCAL).server.process.pid).toBe(7)
+  })
+
   test.each([
     ['the running one', [server({ origin: 'service', ...other }), server()]],
     ['the stopped one with data', [server({ origin: 'usual', myid: null, ...other }), server({ origin: 'usual' })]],
