@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs'
 import { afterAll, expect } from 'vitest'
 import type { CliResult } from '../helpers/cli/run.ts'
 import type { Host } from '../helpers/hosts/host.ts'
-import { evenlySpaced, SEED } from '../helpers/runner/sample.ts'
+import { evenlySpaced, SEED, sampled } from '../helpers/runner/sample.ts'
 import { createCanaries, type Link, plantLinks, removeCanaries } from './canaries.ts'
 import { type Case, casesAimed, casesBefore, casesBetween, familyOf, type KindAt, linksBefore } from './cases.ts'
 import { entryOf, type Step, watchSteps } from './steps.ts'
@@ -24,6 +24,8 @@ export type Judge = ReturnType<typeof canaryJudge>
 
 /** A command that has lost this many races has failed anyway, and each further one costs a run. */
 const MAX_LOST_RACES = 2
+/** The number of aimed cases outside the full tier. */
+const AIMED_SAMPLE = 2
 const SHOWN_LINES = 8
 
 /** The limit of a job's cases, which ZKOPS_CANARY_CASES overrides. */
@@ -123,7 +125,7 @@ export async function sweep(stage: Stage, judge: Judge): Promise<void> {
     if (maxCases === undefined && outcome?.masked.length) pending.push(linksBefore(outcome.masked))
   }
   let lostRaces = 0
-  for (const each of casesAimed(steps)) {
+  for (const each of sampled(casesAimed(steps), AIMED_SAMPLE)) {
     const outcome = await runCase({ ...stage, reset }, each, judge)
     outcomes.push(outcome)
     if (outcome?.isHarmed && ++lostRaces === MAX_LOST_RACES) break
