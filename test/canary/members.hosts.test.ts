@@ -11,10 +11,12 @@ import { installStepLibrary } from './steps.ts'
 import { canaryJudge, caseLimit, sweep } from './sweep.ts'
 
 const TIMEOUT = { timeout: 1_200_000 }
-const CELLS = STANDALONE_JOBS.flatMap((job) =>
+const REPAIR = STANDALONE_JOBS.find(({ name }) => name === 'data repair')!
+/** The repair is the cheapest job, because its server is stopped. */
+const JOBS = FULL ? STANDALONE_JOBS : [REPAIR]
+const CELLS = JOBS.flatMap((job) =>
   ROUTES.filter((route) => route === 'member' || !job.isLocal).map((route) => [job.name, route, job] as const),
 )
-const REPAIR = STANDALONE_JOBS.find(({ name }) => name === 'data repair')!
 /** None starts the server, whose own start may run the shell file. */
 const OPEN_TO_FILES = ['logs', 'data repair --no-start --execute']
 
