@@ -6,7 +6,9 @@
 export type Environment = Readonly<Record<string, string>>
 
 /** The shell and the launcher set these again. */
-const DERIVED_VARIABLES = ['_', 'SHLVL', 'PWD', 'OLDPWD', 'ZOOCFG']
+const DERIVED_VARIABLES = ['_', 'SHLVL', 'PWD', 'OLDPWD', 'ZOOCFG', 'ZOOBINDIR', 'ZOOMAIN']
+/** The launchers of ZooKeeper and Kafka find their libraries relative to bin/. */
+const RELATIVE_TO_BIN = /(^|\/)bin\/\.\.\//
 const DEFAULT_HEAP = /^-Xmx\d+m ?/
 
 /** Parses /proc/PID/environ, or the output of `env -0`. */
@@ -26,7 +28,7 @@ export function environmentText(environment: Environment): string {
  * java.env and zookeeper-env.sh export on their own.
  */
 export function callerEnvironment(serverEnv: Environment, exported: Environment, confDir?: string): Environment {
-  const callerEnv = withoutLauncherAdditions(serverEnv, confDir)
+  const callerEnv = withoutLauncherFlags(withoutDerived(serverEnv, confDir))
   for (const [name, added] of Object.entries(exported)) {
     const value = callerEnv[name]
     if (value === undefined || name === 'PATH') continue
@@ -34,18 +36,22 @@ export function callerEnvironment(serverEnv: Environment, exported: Environment,
     if (rest === '') delete callerEnv[name]
     else callerEnv[name] = rest
   }
-  for (const name of DERIVED_VARIABLES) delete callerEnv[name]
   return callerEnv
 }
 
-function withoutLauncherAdditions(serverEnv: Environment, confDir: string | undefined): Record<string, string> {
+/** Removes the variables that a launcher derives, and the entries that it adds to the class path. */
+export function withoutDerived(serverEnv: Environment, confDir: string | undefined): Environment {
+  const { CLASSPATH: classPath = '', ...variables } = serverEnv
+  const callerEnv = Object.fromEntries(Object.entries(variables).filter(([name]) => !DERIVED_VARIABLES.includes(name)))
+  const entries = classPath
+    .split(':')
+    .filter((entry) => entry !== '' && entry !== confDir && !RELATIVE_TO_BIN.test(entry))
+  return entries.length === 0 ? callerEnv : { ...callerEnv, CLASSPATH: entries.join(':') }
+}
+
+function withoutLauncherFlags(serverEnv: Environment): Record<string, string> {
   const callerEnv = { ...serverEnv }
-  const {
-    SERVER_JVMFLAGS: serverFlags,
-    CLIENT_JVMFLAGS: clientFlags,
-    JVMFLAGS: flags,
-    CLASSPATH: classPath,
-  } = serverEnv
+  const { SERVER_JVMFLAGS: serverFlags, CLIENT_JVMFLAGS: clientFlags, JVMFLAGS: flags } = serverEnv
   const setOrDelete = (name: string, value: string): void => {
     if (value.trim() === '') delete callerEnv[name]
     else callerEnv[name] = value.trim()
@@ -61,13 +67,6 @@ function withoutLauncherAdditions(serverEnv: Environment, confDir: string | unde
   // Kafka's launcher puts its log directory in front of KAFKA_LOG4J_OPTS.
   if (serverEnv.KAFKA_LOG4J_OPTS) {
     setOrDelete('KAFKA_LOG4J_OPTS', serverEnv.KAFKA_LOG4J_OPTS.replace(/^-Dkafka\.logs\.dir=\S*/, ''))
-  }
-
-  // The launchers of ZooKeeper and Kafka find their libraries relative to bin/, so their entries contain /bin/../.
-  const isLauncherEntry = (entry: string): boolean => entry === confDir || entry.includes('/bin/../')
-  if (classPath) {
-    const callerEntries = classPath.split(':').filter((entry) => !isLauncherEntry(entry))
-    setOrDelete('CLASSPATH', callerEntries.join(':'))
   }
   return callerEnv
 }

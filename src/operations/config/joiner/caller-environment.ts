@@ -8,13 +8,11 @@ import { posix } from 'node:path'
 import type { JoinerFile } from '../../../config/joiner/inputs.ts'
 import { flagAssignment, flagFileName, type JvmEnv } from '../../../config/jvm-env.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
+import { withoutDerived } from '../../../hosts/supervisor/caller-environment.ts'
 import { escapeInQuotes, quoted } from '../../../support/shell-words.ts'
 import { SERVICE_PATH } from '../generate/service.ts'
 import { jvmOptions, type Peer } from './peer.ts'
 
-/** The launcher derives these from its arguments. */
-const DERIVED_VARIABLES = ['ZOOCFG', 'ZOOCFGDIR', 'ZOOBINDIR', 'ZOOMAIN']
-const RELATIVE_TO_BIN = /(^|\/)bin\/\.\.\//
 const LOG_FLAG = /^-Dzookeeper\.log\.(dir|file)=/
 
 export const usesZkServerScript = ({ launcher }: Peer): boolean => launcher!.endsWith('/zkServer.sh')
@@ -33,14 +31,9 @@ export function callerFlags(command: readonly string[], plainCommand: readonly s
 }
 
 export function callerVariables(peer: Peer): ReadonlyMap<string, string> {
-  const variables = new Map([...peer.variables].filter(([name]) => !DERIVED_VARIABLES.includes(name)))
-  // The launcher has added its own entries to the class path.
-  const isFromLauncher = (entry: string): boolean => RELATIVE_TO_BIN.test(entry) || entry === peer.confDir.path
-  const classPath = (variables.get('CLASSPATH') ?? '')
-    .split(':')
-    .filter((entry) => entry !== '' && !isFromLauncher(entry))
-  if (classPath.length === 0) variables.delete('CLASSPATH')
-  else variables.set('CLASSPATH', classPath.join(':'))
+  const variables = new Map(Object.entries(withoutDerived(Object.fromEntries(peer.variables), peer.confDir.path)))
+  // The new server may have another directory for its configuration.
+  variables.delete('ZOOCFGDIR')
 
   const { java = '' } = peer
   const isOutsidePath = java.endsWith('/bin/java') && !SERVICE_PATH.includes(posix.dirname(java))
