@@ -1,9 +1,12 @@
 /* Surveys the host of a member. Its paths come from the inventory, the sandbox or the server, in that order. */
 
+import type { Obstacle } from '../../hosts/launcher/launcher.ts'
+import type { NextCommand } from '../../hosts/launcher/next-command.ts'
 import { isLocalHost } from '../../hosts/member-host.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../hosts/survey/survey.ts'
 import { serverFiles } from '../../sandbox/files.ts'
+import { rethrowIfUnexpected } from '../../support/errors.ts'
 import type { RestartEnv } from './commands.ts'
 import { actionMember, type RollMember } from './view.ts'
 
@@ -24,4 +27,19 @@ export async function surveyOf(
   const port = member.address.clientPort ?? member.address.securePort
   const result = await surveyHost({ ...values, exec, config }, { ...options, signal, port, dataDir, dataLogDir })
   return surveyOrFailure(result)
+}
+
+/** Predicts the command line of a running member's next start. Undefined if its supervisor has no launcher to ask. */
+export async function nextCommandFor(
+  member: RollMember,
+  survey: Survey | undefined,
+  { actions, signal }: Pick<RestartEnv, 'actions' | 'signal'>,
+): Promise<NextCommand | Obstacle | undefined> {
+  if (survey?.process === undefined) return undefined
+  try {
+    return await actions.supervisor(actionMember(member)).nextCommand?.(survey, signal)
+  } catch (error) {
+    rethrowIfUnexpected(error)
+    return (error as Error).message
+  }
 }

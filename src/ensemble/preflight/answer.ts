@@ -14,7 +14,7 @@ export const QUESTIONS = {
   config: 'the release accepts zoo.cfg',
   membership: 'zoo.cfg has the expected membership',
   access: 'the server can read its configuration',
-  launcher: 'the launcher and JAAS files are unchanged',
+  launcher: 'the next start has the same JVM flags',
   'data-directory': 'the data directory has its data',
   'data-files': 'the release accepts the data directory',
   disk: 'the data disks are writable and have space',
@@ -31,6 +31,7 @@ export type Question = keyof typeof QUESTIONS
 export const REFUSALS = {
   'config.rejected': 'config',
   'config.jvm-flag-invalid': 'config',
+  'jvm-flags': 'jvm-flags',
   membership: 'membership',
   'empty-data': 'forgetful',
   'moved-data': 'forgetful',

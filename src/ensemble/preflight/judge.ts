@@ -25,11 +25,11 @@ import { type DataEvidence, hasData, roleOf, UNKNOWN_USER } from './data.ts'
 import { judgeDataDirectory } from './data-directory.ts'
 import { judgeDataFiles } from './data-files.ts'
 import { judgeDisks } from './disks.ts'
+import { judgeLauncher, type LauncherEvidence } from './launcher.ts'
 import { judgeMembership } from './membership.ts'
-import { judgeAccess, judgeLauncher } from './start-files.ts'
+import { judgeAccess } from './start-files.ts'
 
-export interface MemberEvidence {
-  readonly id: number
+export interface MemberEvidence extends LauncherEvidence {
   readonly votes: boolean
   /** The response of the running server, or null if it does not respond. */
   readonly answer: MemberResponse | null
@@ -91,7 +91,7 @@ function checkConfiguration({ evidence, next, data }: ExaminedMember): CheckResu
     ['access', accessOutcome(evidence, next, data)],
     ['config', ifStartKnown(next, (start) => judgeConfig(start, id, release, myidOf(evidence, start.survey)))],
     ['membership', ifStartKnown(next, (start) => judgeMembership(evidence, start))],
-    ['launcher', ifStartKnown(next, (start) => judgeLauncher(id, start))],
+    ['launcher', ifStartKnown(next, (start) => judgeLauncher(evidence, start))],
   ])
 }
 

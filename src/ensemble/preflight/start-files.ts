@@ -1,4 +1,4 @@
-/* Checks the files that a start opens beside its data: their permissions, and changes to the launcher. Pure. */
+/* Checks the permissions of the files that a start opens beside its data. Pure. */
 
 import { isOn, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
@@ -6,7 +6,7 @@ import { configuredStores, filesOfStore } from '../../config/security/configured
 import { jaasPath } from '../../config/security/login-section.ts'
 import { denials, MAKE_READABLE, type ReadAccess } from '../../config/security/store.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
-import { isAfterStart, isUnknownStart, type NextStart, type UnknownStart } from '../../hosts/survey/next-start.ts'
+import { isUnknownStart, type NextStart, type UnknownStart } from '../../hosts/survey/next-start.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { checkItem, no, type Outcome, passIfExamined } from './answer.ts'
 
@@ -87,27 +87,4 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | Unknow
   return passIfExamined(
     paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', SETUP_GAPS.noUser)),
   )
-}
-
-/** Most JVM flags and passwords cannot be validated in advance, so a file passes only if unchanged since startup. */
-export function judgeLauncher(id: number, next: NextStart): Outcome {
-  const { survey, config } = next
-  const isChanged = (path: string): boolean => isAfterStart(survey, survey.paths.get(path)?.changedMs)
-  const isRunning = survey.process?.startedAtMs !== undefined
-  // If the server has started with these very files, its launcher evidently does not use a fatal flag in them. Such a
-  // flag therefore counts only if the server is down, or if a file has changed since the start.
-  const areFilesUntested = !isRunning || config.jvm?.files.some(isChanged)
-  const fatalFlag = areFilesUntested ? config.jvm?.fatal[0] : undefined
-  if (fatalFlag !== undefined) {
-    const problem = `Java would not start on server ${id}: ${fatalFlag.file}:${fatalFlag.line}: ${fatalFlag.message}`
-    return no('config.jvm-flag-invalid', problem, 'Correct the flag')
-  }
-
-  const paths = [...new Set([...survey.launchers.map(({ path }) => path), ...jaasFiles(next)])]
-  const changedPaths = paths.filter(isChanged)
-  return passIfExamined([
-    checkItem('the process', isRunning, SETUP_GAPS.noProcess),
-    checkItem('the time of its start', changedPaths.length === 0, `${changedPaths.join(', ')} changed after the start`),
-    ...paths.map((path) => checkItem(path, survey.paths.has(path), `cannot find ${path}`)),
-  ])
 }

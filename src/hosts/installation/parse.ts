@@ -41,9 +41,11 @@ export function installationOf(record: InstallationRecord, running: Running | un
 
 function parseLauncher(fact: string | undefined): Launcher | undefined {
   const [, origin, path] = /^(process|unit|configuration) (\/.*)/.exec(fact ?? '') ?? []
-  if (path === undefined) return undefined
-  const kind = /\/zookeeper-server-start[^/]*$/.test(path) ? 'kafka' : 'zookeeper'
-  return { kind, path, origin: origin as Required<Launcher>['origin'] }
+  return path === undefined ? undefined : launcherAt(path, origin as Required<Launcher>['origin'])
+}
+
+export function launcherAt(path: string, origin: Required<Launcher>['origin']): Launcher {
+  return { kind: /\/zookeeper-server-start[^/]*$/.test(path) ? 'kafka' : 'zookeeper', path, origin }
 }
 
 /** Parses "UID PID NAMES PATH". PID is `-` if there is none, and NAMES says what kind of process the pid refers to. */

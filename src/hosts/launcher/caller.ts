@@ -12,10 +12,10 @@ import type { Survey } from '../survey/model.ts'
 import type { Texts } from './launcher.ts'
 import { isObstacle, type Obstacle } from './launcher.ts'
 import { type UnitFiles, unitVariables, type Variables } from './service.ts'
-import { type Account, queryService } from './service-facts.ts'
+import { type Account, queryService, type ServiceCommand } from './service-facts.ts'
 import { readUnitFiles } from './unit-files.ts'
 
-export interface Caller {
+export interface Caller extends ServiceCommand {
   readonly account: Account
   readonly cwd: string
   readonly unit: UnitFiles | undefined
@@ -30,12 +30,12 @@ export async function callerOf(survey: Survey, route: Route, signal: AbortSignal
   const isRunning = survey.process !== undefined
   const choice = chooseSupervisor(survey.installation!, isRunning)
   if (choice.kind === 'systemd') return unitCaller(choice.unit, survey, route, signal)
-  if (choice.kind === 'init') return initScriptCaller(choice.script, survey, route, signal)
+  if (choice.kind === 'init') return loadedCaller(choice.script, choice.script, survey, route, signal)
   return shellCaller(survey, route, signal)
 }
 
 /** Without a service, the facts come from the running process, or else from the note of its last launch. */
-async function shellCaller(survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | Obstacle> {
+export async function shellCaller(survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | Obstacle> {
   const isRunning = survey.process !== undefined
   const launch = isRunning
     ? await launchOfRunning(survey, route, signal)
@@ -55,6 +55,7 @@ async function unitCaller(unit: Unit, survey: Survey, route: Route, signal: Abor
   if (isObstacle(service)) return service
   const files = await readUnitFiles(unit, service.environmentFiles, route, signal)
   return {
+    ...service.command,
     account: service.account,
     cwd: service.cwd,
     unit: files,
@@ -63,19 +64,22 @@ async function unitCaller(unit: Unit, survey: Survey, route: Route, signal: Abor
   }
 }
 
-async function initScriptCaller(
-  script: string,
+/** A unit as systemd has loaded it, or an init script. `program` is the first word of its command. */
+export async function loadedCaller(
+  name: string,
+  program: string,
   survey: Survey,
   route: Route,
   signal: AbortSignal,
 ): Promise<Caller | Obstacle> {
-  const service = await queryService(script, [], survey, route, signal)
+  const service = await queryService(name, [], survey, route, signal)
   if (isObstacle(service)) return service
   return {
+    ...service.command,
     account: service.account,
     cwd: service.cwd,
     unit: undefined,
-    initScript: asInitScript(script),
+    initScript: asInitScript(program),
     environment: () => ({ ...service.variables, ...service.overrides }),
   }
 }

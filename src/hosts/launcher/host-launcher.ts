@@ -7,14 +7,13 @@ import { posix } from 'node:path'
 import type { Route } from '../supervisor/command.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Caller, callerOf } from './caller.ts'
-import type { Carrier, FlagFile, FlagLauncher, Texts } from './launcher.ts'
-import { isObstacle, type Obstacle } from './launcher.ts'
+import type { Carrier, FlagFile, FlagLauncher } from './launcher.ts'
+import { isObstacle, NO_EDITS, type Obstacle } from './launcher.ts'
 import { type LauncherHost, MAIN_CLASS, type Program, traceLauncher, tryJava } from './launcher-trace.ts'
 import { readText } from './read-text.ts'
 import { assignsVariable, commandCarriers, expandedCommand, extendsVariable } from './service.ts'
 import { appendToShell } from './text.ts'
 
-const NO_EDITS: Texts = new Map()
 /** The files of Debian's package that take new flags. */
 const DEBIAN_FILE = /^\/etc\/default\/zookeeper$|^\/etc\/zookeeper\/.*\/environment$/
 
@@ -69,15 +68,22 @@ async function programOf(
   route: Route,
   signal: AbortSignal,
 ): Promise<Program | undefined> {
-  const { unit, initScript } = caller
+  const { unit } = caller
   if (unit !== undefined && MAIN_CLASS.test(expandedCommand(unit, NO_EDITS, caller.environment(NO_EDITS)))) {
     return { kind: 'java', path: unit.name }
   }
+  return (await debianProgram(caller, route, signal)) ?? caller.launcher ?? survey.installation!.launcher
+}
+
+/** Undefined unless the caller is the init script of Debian's package, which calls Java itself. */
+export async function debianProgram(
+  { initScript }: Caller,
+  route: Route,
+  signal: AbortSignal,
+): Promise<Program | undefined> {
   const script = initScript === undefined ? null : await readText(route, initScript, signal)
-  if (script?.includes('$JAVA_OPTS') && script.includes('. /etc/zookeeper/conf/environment')) {
-    return { kind: 'debian', path: initScript! }
-  }
-  return survey.installation!.launcher
+  const isDebians = script?.includes('$JAVA_OPTS') && script.includes('. /etc/zookeeper/conf/environment')
+  return isDebians ? { kind: 'debian', path: initScript! } : undefined
 }
 
 /** Names the script that runs between the service manager and the launcher, if any. It may override the flags. */

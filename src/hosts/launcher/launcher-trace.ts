@@ -38,7 +38,7 @@ interface LauncherTrace {
 }
 
 export const MAIN_CLASS = /org\.apache\.zookeeper\.server\.\S*Main/
-const SHELL_WORD = /(?:[^\s"']|"[^"]*"|'[^']*')+/g
+const SHELL_WORD = /(?:[^\s"']|"[^"]*"|'[^']*'|["'])+/g
 const DAEMON_OPTION = /(?<!\S)-daemon(?!\S)/g
 /** Kafka's scripts cannot print their command. If one still reaches Java, the server finds no configuration. */
 const NO_CONFIG = '/dev/null/zookeeper.properties'
@@ -61,8 +61,7 @@ export async function traceLauncher(host: LauncherHost, edits: Texts): Promise<L
   const words = program.kind === 'kafka' ? [NO_CONFIG] : ['print-cmd', survey.files.config!.path]
   // The input has the variables as NAME=value, then the path and the new text of each edited file.
   const entries = [...entriesOf(variables), ...[...edits].flat()]
-  // The init script reads its files before it changes the user.
-  const prefix = program.kind === 'debian' ? '' : asUser(caller)
+  const prefix = needsRoot(program, survey) ? '' : asUser(caller)
   const lines = await runBash(host, prefix, [packagedScript('launcher'), program.path, caller.cwd, ...words], entries)
 
   // The packaged script reports what the launcher does in lines of the form `zkops KIND VALUE`.
@@ -76,8 +75,13 @@ export async function traceLauncher(host: LauncherHost, edits: Texts): Promise<L
   }
 }
 
+/** Debian's init script reads its files before it changes the user, so the server's user may be unable to read them. */
+export function needsRoot({ kind }: Program, { launchers, paths }: Survey): boolean {
+  return kind === 'debian' && launchers.some(({ path }) => paths.get(path)?.readable.answer !== 'yes')
+}
+
 /** Parses the last line that has the main class. zkServer.sh prints some of its words in quotes. */
-function commandIn(lines: readonly string[], variables: Variables): JavaCommand | undefined {
+export function commandIn(lines: readonly string[], variables: Variables): JavaCommand | undefined {
   const line = lines.findLast((candidate) => MAIN_CLASS.test(candidate))
   const quotedWords = line?.slice(0, line.search(MAIN_CLASS)).match(SHELL_WORD) ?? []
   const words = quotedWords.map((word) => word.replace(/["']/g, ''))

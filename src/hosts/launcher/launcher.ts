@@ -4,6 +4,8 @@ import type { Syntax } from './text.ts'
 /** The content of files by path, with one character per byte. */
 export type Texts = ReadonlyMap<string, string>
 
+export const NO_EDITS: Texts = new Map()
+
 export interface FlagFile {
   readonly path: string
   readonly syntax: Syntax

@@ -5,6 +5,8 @@
 
 import { installationLibrary } from '../../datadir/installation/script.ts'
 import { call } from '../../support/shell-words.ts'
+import type { Launcher } from '../installation/model.ts'
+import { launcherAt } from '../installation/parse.ts'
 import type { HostOutput } from '../run-script.ts'
 import type { Route } from '../supervisor/command.ts'
 import { askHost } from '../supervisor/host.ts'
@@ -21,7 +23,18 @@ export interface EnvironmentFile {
   readonly usedBy: readonly string[]
 }
 
+/** What the command of a service runs, as currently loaded. */
+export interface ServiceCommand {
+  /** It differs from the launcher of the running server if the service was changed to another release. */
+  readonly launcher?: Launcher | undefined
+  /** The command, if it calls Java itself. */
+  readonly javaLine?: string | undefined
+  /** A script comes first, or a part of the environment is unknown. */
+  readonly isInexact?: boolean | undefined
+}
+
 interface ServiceFacts {
+  readonly command: ServiceCommand
   readonly account: Account
   readonly cwd: string
   /** What the service inherits and what it sets, as currently loaded. */
@@ -44,7 +57,14 @@ export async function queryService(
   if (account === undefined) return `the user of ${name} is unknown`
 
   const variables = { ...parseVariables(output.lines('inherited')), ...parseVariables(output.lines('variables')) }
+  const launcher = output.detail('launcher')
   return {
+    command: {
+      launcher: launcher ? launcherAt(launcher, 'unit') : undefined,
+      // The command of a launcher is recorded under the same key.
+      javaLine: launcher ? undefined : output.lines('command')[0],
+      isInexact: output.detail('inexact') === 'yes',
+    },
     account,
     cwd: output.detail('cwd') || '/',
     variables,
@@ -78,8 +98,9 @@ const UNIT_DIRECTORIES = '/etc/systemd/system /lib/systemd/system /usr/lib/syste
 
 /**
  * Prints one section for each fact about a service: its `account` and `cwd`, the configuration directory in its command
- * (`option`), and three layers of its environment: `inherited` from the login and systemd, its own `variables`, and the
- * `exports` of a wrapper script. `users.N` has the unit files that name its environment file N.
+ * (`option`), the facts `launcher`, `inexact` and `command`, and three layers of its environment: `inherited` from the
+ * login and systemd, its own `variables`, and the `exports` of a wrapper script. `users.N` has the unit files that name
+ * its environment file N.
  */
 function serviceScript(name: string, environmentFiles: readonly string[], survey: Survey): string[] {
   return [
@@ -88,6 +109,8 @@ function serviceScript(name: string, environmentFiles: readonly string[], survey
     installationLibrary(),
     `find_services ${survey.process === undefined ? 'thorough' : ''}; name=${call(name)}; account=$(account_of "$name")`,
     'section account "$account"; section cwd "$(fact "$name" cwd)"; section option "$(fact "$name" option)"',
+    'section launcher "$(fact "$name" launcher)"; section inexact "$(fact "$name" inexact)"',
+    'section command; fact "$name" command',
     'section inherited; login_environment "$account"; ! has_systemd || systemctl show-environment | grep -v "^[^=]*=[$]"',
     'section variables; facts "$name" variable',
     'section exports; facts "$name" export',

@@ -1,5 +1,8 @@
 /* What a change needs from whatever runs a server: systemd, a start script, a container engine or written commands. */
 import type { Refusal } from '../../support/change.ts'
+import type { Obstacle } from '../launcher/launcher.ts'
+import type { NextCommand } from '../launcher/next-command.ts'
+import type { Survey } from '../survey/model.ts'
 
 export type Verb = 'stop' | 'start' | 'restart' | 'install' | 'disable'
 
@@ -45,6 +48,8 @@ export interface Supervisor extends Actions {
   readonly obstacle?: Refusal | undefined
   /** The same, if that concerns a stop and a start, but not a restart. */
   readonly stopObstacle?: Refusal | undefined
+  /** Predicts the command line that follows the process of this survey. Throws the failures of `exec`. */
+  nextCommand?(survey: Survey, signal: AbortSignal): Promise<NextCommand | Obstacle>
   state(signal: AbortSignal): Promise<ServiceState>
   /** Whether the server has a process. Undefined if that cannot be seen. Throws the failures of `exec`. */
   sighting(signal: AbortSignal): Promise<Sighting | undefined>

@@ -7,6 +7,7 @@
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { isKind, rethrowIfUnexpected } from '../../support/errors.ts'
 import type { Unit } from '../installation/model.ts'
+import { nextCommandOf } from '../launcher/next-command.ts'
 import type { Survey } from '../survey/model.ts'
 import { chooseSupervisor } from './choose.ts'
 import { dependentsCommand, withDependents } from './dependents.ts'
@@ -59,6 +60,9 @@ async function examineHost(
     doubt: control.doubt,
     obstacle: control.obstacle,
     stopObstacle: await sudoObstacle(subject, [subject.commands.start, control.dependentsStart], signal),
+    // Only the first survey has the installation, which outlasts a restart.
+    nextCommand: (laterSurvey, laterSignal) =>
+      nextCommandOf({ ...laterSurvey, installation: survey.installation }, subject, laterSignal),
     sighting: (laterSignal) => sightingOf(subject, laterSignal),
   }
 }

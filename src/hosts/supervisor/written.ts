@@ -65,6 +65,11 @@ export function writtenUnit({ start, restart }: WrittenCommands, id: number): st
   return /\.(service|target)$/.test(name) ? name : `${name}.service`
 }
 
+const SERVICE_START = /\b(?:systemctl\b|service |init\.d\/).*\b(?:re)?start\b/
+
+/** Whether a command starts or restarts a service, and does nothing else. */
+export const startsOnly = (command: string): boolean => SERVICE_START.test(command) && !UNSAFE_TO_DERIVE.test(command)
+
 const SUDO_WITHOUT_SHELL_SYNTAX = /^\s*sudo +[^;&|<>`#\n$=]*$/
 
 /** No option but -n and -u USER precedes the command. */

@@ -4,7 +4,11 @@ import { editRefusal } from '../../change/member/edit-refusal.ts'
 import { inputRefusal } from '../../change/member/put.ts'
 import { holdRefusal } from '../../change/pods/checks.ts'
 import { podOutlook } from '../../change/pods/supervisor.ts'
+import { nextCommandFor } from '../../change/restart/member-survey.ts'
 import { startRefusal } from '../../change/restart/start-refusal.ts'
+import { type Answer, firstRefusal, warningsOf } from '../../ensemble/preflight/answer.ts'
+import { judgeNextFlags } from '../../ensemble/preflight/launcher.ts'
+import { isUnknownStart, nextStartOf } from '../../hosts/survey/next-start.ts'
 import type { Refusal } from '../../support/change.ts'
 import { changesFiles } from './course.ts'
 import { courseRefusal } from './course-refusals.ts'
@@ -18,20 +22,34 @@ export const podWorkOf = (env: MemberEnv) => ({ ...env, target: env.found.target
 /** The result of the checks that do not depend on which members start first. */
 export interface Gates {
   readonly refused: Refusal | null
-  /** What the hold of a pod and the joining of the ensemble add to the plan. */
+  /** What the JVM flags, the hold of a pod and the joining of the ensemble add to the plan. */
   readonly outlooks: readonly Pick<StartOutlook, 'loss' | 'notes'>[]
 }
 
-/** Checks the safety of the change, the hold of a pod, and the joining of the ensemble. A refusal skips the rest. */
+/** Checks the safety of the change, the JVM flags, the hold of a pod, and the join. A refusal skips the rest. */
 export async function checkGates(draft: MemberDraft): Promise<Gates> {
   const safetyObjection = await safetyRefusal(draft)
   if (safetyObjection !== null) return { refused: safetyObjection, outlooks: [] }
+
+  const flags = await checkFlags(draft)
+  if (flags.refused !== null) return flags
 
   const hold = await checkHold(draft)
   if (hold.refused !== null) return hold
 
   const join = await checkJoin(draft)
-  return { refused: join.refused, outlooks: [...hold.outlooks, join] }
+  return { refused: join.refused, outlooks: [...flags.outlooks, ...hold.outlooks, join] }
+}
+
+/** A running server that is stopped and started must keep its JVM flags. */
+async function checkFlags({ env, copy: { survey }, course }: MemberDraft): Promise<Gates> {
+  const { member, accept } = env
+  const next = nextStartOf(member.id, survey)
+  if (course.start === undefined || isUnknownStart(next)) return { refused: null, outlooks: [] }
+  const outcome = judgeNextFlags({ id: member.id, nextCommand: await nextCommandFor(member, survey, env) }, next)
+  const answers: Answer[] = [{ ...outcome, question: 'launcher', server: member.id }]
+  const notes = warningsOf(answers).map(({ message }) => message)
+  return { refused: firstRefusal(answers, accept), outlooks: [{ notes }] }
 }
 
 /** A pod is stopped by holding it without its server, and started by releasing it. */

@@ -20,7 +20,7 @@ export const ROLL_FINDINGS = {
   },
   'roll.preflight': {
     summary: 'A member may not start, rejoin or serve after its restart.',
-    cause: 'The preflight found a risk, or a fault that was accepted with --accept.',
+    cause: 'The preflight found a risk, a JVM flag with a new value, or a fault that was accepted with --accept.',
     evidence: 'The member, and the file, directory or certificate.',
     remedy: 'Correct it before the roll if possible.',
     source: 'zkops help preflight',

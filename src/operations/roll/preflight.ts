@@ -1,6 +1,6 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
 
-import { surveyOf } from '../../change/restart/member-survey.ts'
+import { nextCommandFor, surveyOf } from '../../change/restart/member-survey.ts'
 import { nextList, runningList, votesIn } from '../../change/restart/rollout.ts'
 import { rollAccess } from '../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
@@ -38,9 +38,11 @@ export async function rollPreflight(
   const { rollout } = view
   const ids = [...new Set(steps.map(({ id }) => id))]
   const members = await Promise.all(
-    plannedMembers(view, steps, surveys, roll).map((plannedMember, i) =>
-      withNewFilesSurveyed(plannedMember, view.members[i]!, roll),
-    ),
+    plannedMembers(view, steps, surveys, roll).map(async (plannedMember, i) => {
+      const member = view.members[i]!
+      const nextCommand = ids.includes(member.id) ? await nextCommandFor(member, plannedMember.survey, roll) : undefined
+      return withNewFilesSurveyed({ ...plannedMember, nextCommand }, member, roll)
+    }),
   )
 
   const restarts = ids.map((id) => {
@@ -119,6 +121,7 @@ function plannedMembers(view: RollView, steps: readonly RollStep[], surveys: Sur
       release: kind.release ?? releaseFor(member, roll),
       isReleaseUnknown: (kind.release ?? knownRelease(member, roll)) === undefined,
       newConfig: draft && current ? withCurrentMembership(draft, current) : draft,
+      changedFlags: kind.phases.flatMap((phase) => phase.changedFlags?.(member) ?? []),
       expected: rollout === undefined ? inUse : nextList(rollout, id),
       storesMembership: kind.kind === 'reconfig enable',
     }

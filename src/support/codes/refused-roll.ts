@@ -89,6 +89,13 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     cause: "The member's Java does not know a flag, or two flags conflict, such as two garbage collectors.",
     remedy: 'Correct the flag, or remove the conflicting one with --unset-jvm-flag.',
   },
+  'refused.jvm-flags': {
+    summary: 'A restart would lose JVM flags or the heap size of the running server.',
+    cause:
+      "The next command line lacks a flag, or has the launcher's default in its place. Often java.env or zookeeper-env.sh was left in the directory of the previous release.",
+    remedy:
+      'Copy the file, or set the flags with "zkops roll config --heap SIZE --jvm-flag FLAG". If they were removed on purpose, pass --accept jvm-flags.',
+  },
   'refused.launcher': {
     summary: "No file of a member's launcher can carry the change of its JVM flags.",
     cause: "The flag is set in a container's definition, in the environment of a start by hand, or in a shared file.",

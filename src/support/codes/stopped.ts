@@ -84,7 +84,7 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   'stopped.jvm-flags': {
     summary: 'A restarted member lacks JVM flags that it had, or that its peers have.',
     cause:
-      'The flags were set in an environment or a file that the restart command does not use. A server that was running may gain flags. It may lose one only if a file of its launcher was edited since the start and no longer sets it, or if its container has a new definition. A joiner, or a server that was stopped, must have the value of at least one serving voter, from a flag or from zoo.cfg. A stopped server without peers must have the flags in the files of its launcher. A value that changed in a file that zkops does not read, such as zkEnv.sh, is not checked; removing a flag there needs --accept jvm-flags.',
+      'The flags were set in an environment or a file that the restart command does not use. A server that was running may gain flags. It may lose one only if a file of its launcher was edited since the start and no longer sets it, or if its container has a new definition. A joiner, or a server that was stopped, must have the value of at least one serving voter, from a flag or from zoo.cfg. A stopped server without peers must have the flags in the files of its launcher. A value that changed in a file that zkops does not read, such as zkEnv.sh, is not checked after the restart.',
     remedy:
       'Set the flags where the launcher reads them, and run "zkops roll resume". If it is intended, add --accept jvm-flags.',
   },

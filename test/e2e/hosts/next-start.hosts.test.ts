@@ -50,7 +50,7 @@ describeOnHosts('a static ensemble', () => {
     expect(await run(ensemble, roll, 5)).toContain('--accept config.jvm-flag-invalid\n  (refused.config)')
     await ensemble.host(id).must(`echo SERVER_JVMFLAGS=-XX:+NoSuchOption >${JAVA_ENV}`)
     const text = await run(ensemble, roll, 6)
-    expect(text).toContain(`${JAVA_ENV} changed after the start`)
+    expect(text).toMatch(/it\s+adds\s+-XX:\+NoSuchOption/)
     expect(text).toMatch(/exited during startup.*Likely cause: .*NoSuchOption/s)
     await ensemble.host(id).must(`rm ${JAVA_ENV}`)
     await run(ensemble, 'roll resume --execute', 0)

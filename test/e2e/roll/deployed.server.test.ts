@@ -58,7 +58,10 @@ full('checks the files on disk, and stops if a member restarts in standalone mod
   expect(findings.find(({ code }) => code === 'roll.pending-settings').message).toBe(
     'deployed settings take effect on servers 1, 2, 3: maxClientCnxns 60 → 70, snapCount unset → 5000',
   )
-  expect(plan.notes.join('\n')).not.toContain('not checked')
+  // The script of this deployment calls Java itself, so only its flags cannot be predicted.
+  expect(plan.notes.filter((note) => note.includes('not checked'))).toEqual([
+    expect.stringMatching(/^not checked: whether the next start has the same JVM flags: [^;]*no launcher[^;]*$/),
+  ])
 
   deploy(deployment, [1, 2, 3, 4, 5], all)
   const { refused } = await roll(deployment, 'restart', 5)

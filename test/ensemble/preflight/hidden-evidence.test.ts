@@ -36,7 +36,10 @@ const FAULTS = {
     'weights of its own': (m) => append(m, 'group.1=1:2:3\nweight.1=5'),
   },
   access: { 'a private zoo.cfg': (m) => Object.assign(m.survey.paths.get('/conf/zoo.cfg'), { readable: DENIED }) },
-  launcher: { 'an invalid heap size': (m) => given.setFlags(m, '-Xmx4gb') },
+  launcher: {
+    'an invalid heap size': (m) => given.setFlags(m, '-Xmx4gb'),
+    'a lost flag': (m) => m.survey.flags.push('-Djute.maxbuffer=4000000'),
+  },
   'data-directory': {
     'an empty dataLogDir': (m) => move(m, 'dataLogDir'),
     'an old copy as dataLogDir': (m) => move(m, 'dataLogDir', 'log.100000001'),
@@ -79,6 +82,8 @@ const HIDINGS = {
   },
   modes: (m) => m.survey.paths.clear(),
   'launcher files': (m) => Object.assign(m.survey.launchers[0], { status: 'denied', content: '' }),
+  'next command': (m) => Object.assign(m, { nextCommand: undefined }),
+  environment: (m) => Object.assign(m.survey, { flagsComplete: false }),
   listings: eachDirectory({ dataFiles: undefined }),
   'listing of the logs': (m) => Object.assign(m.survey.dataLogDir, { dataFiles: undefined }),
   'free space': eachDirectory({ disk: undefined }),

@@ -4,22 +4,8 @@ import { judgeMember, nextStartFor } from '../../../src/ensemble/preflight/judge
 import { adoptsMembership } from '../../../src/ensemble/preflight/membership.ts'
 import * as given from '../../helpers/builders/preflight-member.ts'
 
-const {
-  append,
-  BASE,
-  DENIED,
-  deploy,
-  edit,
-  file,
-  list,
-  listing,
-  move,
-  names,
-  stop,
-  storeDynamic,
-  touch,
-  UNKNOWN_ACCESS,
-} = given
+const { append, BASE, DENIED, deploy, edit, file, list, listing, move, names, stop, storeDynamic, UNKNOWN_ACCESS } =
+  given
 
 function answersAfter(...changes) {
   const member = given.surveyedMember()
@@ -42,6 +28,10 @@ const judged = (...changes) =>
 const set = (path, value) => (member) => {
   const keys = path.split('.')
   keys.slice(0, -1).reduce((object, key) => object[key], member)[keys.at(-1)] = value
+}
+const runsWith = (flags) => (m) => {
+  m.survey.flags = flags
+  m.nextCommand.flags = flags
 }
 const config = (text) => (m) => deploy(m, text)
 const line = (text) => (m) => append(m, text)
@@ -72,7 +62,7 @@ const readOnly = set('survey.configDir.writable', DENIED)
 const votingView = set('expected', list([1, 2, 3], 'voting-view', ''))
 const joins = set('expected', list([2, 3, 4], 'conf', '100'))
 const TLS = 'ssl.quorum.keyStore.location=/key.pem\nssl.quorum.trustStore.location=/trust.pem'
-const jaas = (value) => set('survey.flags', [`-Djava.security.auth.login.config=${value}`])
+const jaas = (value) => runsWith([`-Djava.security.auth.login.config=${value}`])
 const noMyid = set('survey.dataDir.myid', undefined)
 const ALL_UNKNOWN = 'access? config? membership? launcher? disk? data-directory? data-files?'
 const SWAPPED = [
@@ -153,7 +143,7 @@ test.each([
     [
       replace('zk1:2888:3888', 'zk1:2888:3888|zk1b:2888:3888'),
       set('expected', null),
-      set('survey.flags', ['-Dzookeeper.multiAddress.enabled=true']),
+      runsWith(['-Dzookeeper.multiAddress.enabled=true']),
     ],
     'membership?',
   ],
@@ -244,9 +234,9 @@ test.each([
     [jaas(value), deny('/conf/jaas')],
     'config.rejected',
   ]),
-  ['a JAAS file that was not found', [jaas('/conf/other')], 'access? launcher?'],
+  ['a JAAS file that was not found', [jaas('/conf/other')], 'access?'],
   ['a private zoo.cfg of a server without myid', [noMyid, deny('/conf/zoo.cfg')], 'config.rejected data-directory?'],
-  ['a zoo.cfg of unknown mode', [set('survey.paths', new Map())], 'access? launcher? data-directory?'],
+  ['a zoo.cfg of unknown mode', [set('survey.paths', new Map())], 'access? data-directory?'],
   [
     'a myid of unknown mode',
     [(m) => Object.assign(m.survey.paths.get('/data/myid'), { readable: UNKNOWN_ACCESS })],
@@ -271,13 +261,8 @@ test.each([
   ],
   ['the same in a file that it has started with', [set('survey.launchers.0.content', 'JVMFLAGS=-Xmx4gb')], ''],
   ['a flag that only Java can judge', [flags('-XX:+UseConcMarkSweepGC')], 'launcher?'],
-  [
-    'a JAAS file that was written at the start',
-    [(m) => Object.assign(m.survey.paths.get('/conf/jaas'), { changedMs: 102_000 })],
-    '',
-  ],
-  ['a changed JAAS file', [(m) => touch(m, '/conf/jaas')], 'launcher?'],
-  ['no launcher file', [set('survey.launchers', []), set('survey.flags', [])], ''],
+  ['a lost flag', [set('nextCommand.flags', [])], 'jvm-flags'],
+  ['no launcher', [set('nextCommand', undefined)], 'launcher?'],
 
   ['an empty data directory', [snapshots('currentEpoch'), logs()], 'empty-data'],
   ['the same with old copies of files', [snapshots('old.snapshot.1'), logs()], 'empty-data'],
@@ -418,7 +403,6 @@ test.each([
   [set('survey.dataDir.disk.freeInodes', 0), 'is full (no free inodes)'],
   [set('survey.dataDir.disk.freeBytes', 5), 'is full (5 bytes free)'],
   [flags('-Xmx4gb'), '/conf/java.env:1: invalid size'],
-  [(m) => touch(m, '/conf/jaas'), '/conf/jaas changed after the start'],
 ])('the answer names the cause: %#', (change, text) => {
   expect(JSON.stringify(answersAfter(change))).toContain(text)
 })

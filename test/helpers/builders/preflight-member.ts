@@ -10,6 +10,7 @@ export const DENIED = { answer: 'no', why: 'it belongs to root' }
 export const UNKNOWN_ACCESS = { answer: 'unknown' }
 export const BASE = 'dataDir=/data\ndataLogDir=/logs\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n'
 export const listing = (...ids) => `${BASE}${entries(ids).join('\n')}\n`
+const JAAS_FLAG = '-Djava.security.auth.login.config=/conf/jaas'
 const STARTED_MS = 100_000
 const LATER_MS = 200_000
 
@@ -48,6 +49,7 @@ export function surveyedMember(id = 1, config = listing(1, 2, 3)) {
     release: releaseOf('3.9'),
     expected: list([1, 2, 3]),
     storesMembership: false,
+    nextCommand: { kind: 'zookeeper', flags: [JAAS_FLAG], environment: {}, unpredictedNames: [] },
     answer: {
       state: 'following',
       version: '3.9.5',
@@ -63,7 +65,8 @@ export function surveyedMember(id = 1, config = listing(1, 2, 3)) {
       configSource: 'inventory',
       state: 'running',
       process: { startedAtMs: STARTED_MS, logDirectory: '/logs', openLogs: [], sharesMounts: true },
-      flags: ['-Djava.security.auth.login.config=/conf/jaas'],
+      flags: [JAAS_FLAG],
+      flagsComplete: true,
       launcherFlags: [],
       files,
       dataDir,
@@ -89,12 +92,13 @@ export function edit(member, from, to) {
 
 export const append = (member, line) => edit(member, /$/, `${line}\n`)
 
-export function touch({ survey }, path) {
+function touch({ survey }, path) {
   survey.paths.get(path).changedMs = LATER_MS
 }
 
 export function setFlags(member, flags) {
   member.survey.launchers[0].content = `SERVER_JVMFLAGS=${flags}\n`
+  member.nextCommand.flags.push(flags)
   touch(member, '/conf/java.env')
 }
 

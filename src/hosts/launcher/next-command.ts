@@ -1,0 +1,113 @@
+/* Predicts the command line of a running server's next start, from the service and the files that its host has now. */
+
+import { posix } from 'node:path'
+import { flagName } from '../../config/launcher/flag-name.ts'
+import { SETUP_GAPS } from '../../support/setup-gaps.ts'
+import { call } from '../../support/shell-words.ts'
+import { chooseSupervisor } from '../supervisor/choose.ts'
+import { askHost } from '../supervisor/host.ts'
+import type { Subject } from '../supervisor/subject.ts'
+import { startsOnly, writtenUnit } from '../supervisor/written.ts'
+import type { Survey } from '../survey/model.ts'
+import { type Caller, loadedCaller, shellCaller } from './caller.ts'
+import { debianProgram } from './host-launcher.ts'
+import { isObstacle, type JavaCommand, NO_EDITS, type Obstacle } from './launcher.ts'
+import { commandIn, type LauncherHost, needsRoot, type Program, traceLauncher } from './launcher-trace.ts'
+import type { Variables } from './service.ts'
+
+export interface NextCommand {
+  readonly kind: Program['kind']
+  readonly flags: readonly string[]
+  /** The variables with which the launcher is called. */
+  readonly environment: Variables
+  /** The names of the running flags that a script in place of Java adds. It is not run, so they cannot be predicted. */
+  readonly unpredictedNames: readonly string[]
+  /** A script or a file that zkops cannot follow may pass further flags. */
+  readonly isPartial: boolean
+  /** A command of the user restarts the server, and may first change its files or its environment. */
+  readonly mayChange: boolean
+}
+
+/** `survey` has the process and the installation. Returns the reason if the command is unknown. Throws like `exec`. */
+export async function nextCommandOf(
+  survey: Survey,
+  subject: Subject,
+  signal: AbortSignal,
+): Promise<NextCommand | Obstacle> {
+  const caller = await nextCaller(survey, subject, signal)
+  const traced = caller && (await trace({ caller, survey, route: subject, signal }))
+  if (caller === undefined || traced === undefined) return SETUP_GAPS.noLauncher
+
+  const { program, command } = traced
+  const written = (subject.commands.restart ?? subject.commands.start)?.command
+  // Without a service and a written command, zkops itself calls the launcher.
+  const callerText = caller.serviceProgram ?? written ?? program.path
+  const isCalledDirectly = callerText.includes(posix.basename(program.path)) && !caller.isInexact
+  const isFollowed = program.kind === 'debian' || isCalledDirectly
+  const hasUnreadFile = survey.launchers.some(({ status }) => status !== 'read')
+  const environment = caller.environment(NO_EDITS)
+  return {
+    kind: program.kind,
+    flags: command.flags,
+    environment,
+    unpredictedNames: await namesOfJavaWrapper(command.java, environment, survey, subject, signal),
+    isPartial: !isFollowed || hasUnreadFile || command.flags.some((flag) => flag.startsWith('@')),
+    mayChange: written !== undefined && (caller.serviceProgram === undefined || !startsOnly(written)),
+  }
+}
+
+interface NextCaller extends Caller {
+  /** The first word of the command of the server's service, if it has one. */
+  readonly serviceProgram?: string
+}
+
+/** Undefined if it is unknown what starts the server next. */
+async function nextCaller(survey: Survey, subject: Subject, signal: AbortSignal): Promise<NextCaller | undefined> {
+  const installation = survey.installation!
+  const choice = chooseSupervisor(installation, true)
+  const unit = choice.kind === 'systemd' ? choice.unit : undefined
+  const startedUnit = writtenUnit(subject.commands, subject.executor.id)
+  const startsOtherUnit = startedUnit !== undefined && startedUnit !== unit?.name
+  if (startsOtherUnit || survey.files.config === undefined) return undefined
+
+  const service = choice.kind === 'init' ? choice.script : unit?.name
+  if (service !== undefined) {
+    const serviceProgram = unit?.command[0] ?? service
+    const caller = await loadedCaller(service, serviceProgram, survey, subject, signal)
+    return isObstacle(caller) ? undefined : { ...caller, serviceProgram }
+  }
+  const { launcher } = installation
+  if (launcher?.origin !== 'process') return undefined
+  const caller = await shellCaller(survey, subject, signal)
+  return isObstacle(caller) ? undefined : { ...caller, launcher }
+}
+
+async function trace(
+  host: Omit<LauncherHost, 'program'>,
+): Promise<{ readonly program: Program; readonly command: JavaCommand } | undefined> {
+  const { caller, survey, route, signal } = host
+  if (caller.javaLine !== undefined) {
+    const command = commandIn([caller.javaLine], caller.environment(NO_EDITS))
+    return command && { program: { kind: 'java', path: command.java }, command }
+  }
+  const program = (await debianProgram(caller, route, signal)) ?? caller.launcher
+  if (program === undefined || needsRoot(program, survey)) return undefined
+  const { command } = await traceLauncher({ ...host, program }, NO_EDITS)
+  return command && { program, command }
+}
+
+/** Some sites put a script in the place of Java, which adds flags of its own. */
+async function namesOfJavaWrapper(
+  java: string,
+  { PATH: path }: Variables,
+  { flags }: Survey,
+  subject: Subject,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const lines = [
+    `file=$(${path === undefined ? '' : `PATH=${call(path)}; `}${call('command', '-v', java)})`,
+    'section script; [ ! -f "$file" ] || [ "$(head -c 2 "$file")" != "#!" ] || head -c 65536 "$file" | grep -v "^[[:space:]]*#"',
+  ]
+  const script = (await askHost(subject, lines, { signal })).text('script') ?? ''
+  return flags.filter((flag) => script.includes(flag) || script.includes(flagName(flag))).map(flagName)
+}

@@ -1,0 +1,107 @@
+/* Before a restart, the next command line is compared with the running one. The launchers and systemd are real. */
+import { expect, test } from 'vitest'
+import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deployments/deploy-layout.ts'
+import { SITE_FLAG } from '../../helpers/hosts/deployments/layouts.ts'
+import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
+
+const TIMEOUT = { timeout: 600_000 }
+const RESTART = 'roll restart --accept downtime'
+const PASSED = /^checked: .*the next start has the same JVM flags/m
+const COMMAND_LINE = "tr '\\0' ' ' </proc/$(pgrep -x java)/cmdline"
+
+async function run({ zkops }: LayoutEnsemble, args: string, exitCode = 0) {
+  const { stdout, stderr, ...result } = await zkops(`${args} --json`)
+  expect(result.exitCode, stdout + stderr).toBe(exitCode)
+  return JSON.parse(stdout)
+}
+
+async function expectSameFlags(ensemble: LayoutEnsemble): Promise<void> {
+  const { plan, findings } = await run(ensemble, `${RESTART} --dry-run`)
+  expect(plan.notes.join('\n')).toMatch(PASSED)
+  expect(findings.filter(({ code }) => code === 'roll.preflight')).toEqual([])
+}
+
+async function expectLoss(ensemble: LayoutEnsemble, args = `${RESTART} --execute`): Promise<void> {
+  const { refused } = await run(ensemble, args, 5)
+  expect(refused).toMatchObject({ code: 'refused.jvm-flags', why: expect.stringContaining(SITE_FLAG) })
+  expect(refused.why).toContain('-Xmx192m')
+}
+
+describeOnHosts('a new release', () => {
+  test('without java.env is refused before the stop, until the file is copied', TIMEOUT, async () => {
+    await using ensemble = await deployLayout('forking', { members: 1 })
+    const host = ensemble.host(1)
+    const pid = await host.must('pgrep -x java')
+    await host.must('cd /opt; cp -a apache-zookeeper-bin new; rm new/conf/java.env; ln -sfn new zookeeper')
+    await expectLoss(ensemble)
+    expect(await host.must('pgrep -x java')).toBe(pid)
+    await host.must('cp -p /opt/apache-zookeeper-bin/conf/java.env /opt/new/conf')
+    await expectSameFlags(ensemble)
+  })
+})
+
+describeInFull('the flags of the next start', () => {
+  test.each([
+    ['debian', ': >/etc/default/zookeeper'],
+    ['ansible', "sed -i '/HEAP/d; /JVMFLAGS/d' /etc/sysconfig/zookeeper"],
+    ['confluent', 'rm -r /etc/systemd/system/confluent-zookeeper.service.d; systemctl daemon-reload'],
+  ] as const)('are compared on %s', TIMEOUT, async (name, loss) => {
+    await using ensemble = await deployLayout(name, { members: 1 })
+    await expectSameFlags(ensemble)
+    await ensemble.host(1).must(loss)
+    await expectLoss(ensemble)
+  })
+
+  test.each(['manual', 'agent'] as const)("include those of the caller's environment on %s", TIMEOUT, async (name) => {
+    await using ensemble = await deployLayout(name, { members: 1 })
+    await expectSameFlags(ensemble)
+    await run(ensemble, `${RESTART} --execute`)
+    await expectSameFlags(ensemble)
+  })
+
+  test('come from the release that the unit names now', TIMEOUT, async () => {
+    await using ensemble = await deployLayout('forking', { members: 1 })
+    await ensemble.host(1).must(`cd /opt; cp -a apache-zookeeper-bin new; rm new/conf/java.env
+      sed -i s,/opt/zookeeper/bin,/opt/new/bin, /etc/systemd/system/zk.service; systemctl daemon-reload`)
+    await expectLoss(ensemble, 'roll upgrade --to 3.10.0 --accept downtime,java-version --execute')
+  })
+
+  test('may get a new value, be set by the roll, or be removed with --accept', TIMEOUT, async () => {
+    await using ensemble = await deployLayout('forking', { members: 1 })
+    const host = ensemble.host(1)
+    await host.must('sed -i s/192m/200m/ /opt/zookeeper/conf/java.env')
+    const { findings } = await run(ensemble, `${RESTART} --execute`)
+    expect(findings.map(({ message }) => message).join()).toContain('-Xmx192m → -Xmx200m')
+
+    await host.must(`sed -i 's/-Xmx200m ${SITE_FLAG}//' /opt/zookeeper/conf/java.env`)
+    await run(ensemble, `roll config --heap 192m --jvm-flag ${SITE_FLAG} --accept downtime --execute`)
+    expect(await host.must(COMMAND_LINE)).toContain(SITE_FLAG)
+
+    await host.must('rm /opt/zookeeper/conf/java.env')
+    await expectLoss(ensemble, 'roll config --set snapCount=5000 --accept downtime --execute')
+    await run(ensemble, `${RESTART} --accept jvm-flags --execute`)
+    expect(await host.must(COMMAND_LINE)).not.toContain(SITE_FLAG)
+  })
+
+  test('are compared before a repair stops a member', TIMEOUT, async () => {
+    await using ensemble = await deployLayout('forking')
+    const id = (await ensemble.leader()) === 1 ? 2 : 1
+    await ensemble.host(id).must('rm /opt/zookeeper/conf/java.env')
+    const repair = `data repair --member ${id} --remedy data.set-aside`
+    await expectLoss(ensemble, `${repair} --execute`)
+    await run(ensemble, `${repair} --accept jvm-flags --dry-run`)
+  })
+
+  test('are unknown, and refuse nothing, if a wrapper script computes them', TIMEOUT, async () => {
+    const script =
+      '#!/bin/sh\nexport JVMFLAGS="$(echo -Dsite=1)"\nexec /usr/local/zookeeper/bin/zkServer.sh start-foreground\n'
+    const prepare = async (host): Promise<void> => {
+      await host.write('/usr/local/bin/start-zk.sh', script)
+      await host.must(`chmod 755 /usr/local/bin/start-zk.sh
+        sed -i 's|^ExecStart=.*|ExecStart=/usr/local/bin/start-zk.sh|' /etc/systemd/system/zookeeper.service`)
+    }
+    await using ensemble = await deployLayout('ansible', { members: 1, prepare })
+    const { plan } = await run(ensemble, `${RESTART} --dry-run`)
+    expect(plan.notes.join('\n')).toMatch(/not checked: .*same JVM flags.*wrapper script/)
+  })
+})
