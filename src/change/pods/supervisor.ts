@@ -17,10 +17,10 @@ const POD_WAIT_MS = 300_000
 /** Each poll runs kubectl, so the interval is longer than that of `pollUntil`. */
 const POLL_MS = 500
 /**
- * The limit for `reachGoal`. Besides the round that does the work, one may have to restore the pod template, and one
- * may have to release a pod that was evicted and created again from the sleeping template.
+ * The limit for `reachGoal`. Besides the round that does the work, one may have to restore the pod template, one may
+ * have to release a pod that was evicted and created again from the sleeping template, and one restores the owners.
  */
-const MAX_ROUNDS = 3
+const MAX_ROUNDS = 4
 
 export const podWaitMs = ({ waitMs = 0 }: PodWork): number => Math.max(waitMs, POD_WAIT_MS)
 
@@ -106,7 +106,7 @@ export async function reachGoal(initialSet: MemberSet, requestedGoal: HoldGoal, 
       await recordHold(set, work.target)
       work.progress.step(`holding ${podsText(goal.hold)}`)
     }
-    if (goal.release?.length) work.progress.step(`releasing ${podsText(goal.release)}`)
+    if (goal.release?.length && set.isOpen) work.progress.step(`releasing ${podsText(goal.release)}`)
     await runSteps(set, steps, work)
     await waitForRestarted(set, goal, work)
   }

@@ -19,6 +19,15 @@ export interface ContainerStatus {
   readonly lastState?: { readonly terminated?: Termination }
 }
 
+/** An entry of `managedFields`, which also lists the fields. */
+export interface FieldOwner {
+  readonly manager?: string
+  readonly operation?: string
+  readonly subresource?: string
+  /** That of the manager's last change. */
+  readonly time?: string
+}
+
 export interface Metadata {
   readonly name?: string
   readonly namespace?: string
@@ -26,7 +35,7 @@ export interface Metadata {
   readonly annotations?: Readonly<Record<string, string>>
   readonly labels?: Readonly<Record<string, string>>
   readonly generation?: number
-  readonly managedFields?: readonly { readonly manager?: string }[]
+  readonly managedFields?: readonly FieldOwner[]
   readonly ownerReferences?: readonly { readonly apiVersion?: string; readonly kind: string; readonly name: string }[]
 }
 

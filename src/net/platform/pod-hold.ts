@@ -10,8 +10,10 @@
  */
 
 import { attempt } from '../../support/errors.ts'
+import { isRecord } from '../../support/is-record.ts'
+import { FIELD_MANAGER, ownersAfterHold } from './field-owners.ts'
 import { type HoldGoal, isOrdered, planPods } from './pod-plan.ts'
-import { HELD, ORIGINAL, PAUSED, type PodSet, type SetPod, SLEEP, UNCHANGED } from './pod-set.ts'
+import { HELD, ORIGINAL, OWNERS, PAUSED, type PodSet, type SetPod, SLEEP, UNCHANGED } from './pod-set.ts'
 
 /** `args` are those of kubectl. */
 export type HoldStep =
@@ -19,6 +21,9 @@ export type HoldStep =
   | { readonly kind: 'wait'; readonly pod: string; readonly until: 'created' | 'started' | 'ready' }
 
 const NO_SERVER = { command: SLEEP, args: null, livenessProbe: null, startupProbe: null, lifecycle: null }
+const AS_ZKOPS = `--field-manager=${FIELD_MANAGER}`
+/** The record is one argument of kubectl, which Linux limits to 128 KiB after all quoting. */
+const MAX_OWNERS_LENGTH = 40_000
 const WAIT_ARGS = {
   created: ['get'],
   started: ['wait', '--for=jsonpath={.status.phase}=Running'],
@@ -40,11 +45,12 @@ export function holdSteps(set: PodSet, goal: HoldGoal): readonly HoldStep[] {
   return [
     ...(needsHistory ? [rollBack(set)] : []),
     ...plan.awaitedBlockers.map(waitUntil('ready')),
+    ...ownerSteps(set, goal),
     ...recordSteps(set, goal, { editsTemplate: plan.podsToPutToSleep.length > 0 }),
     ...sleepSteps(set, plan.podsToPutToSleep, { dropsProbes: plan.dropsProbes, isManual }),
     ...wakeSteps(set, plan.podsToRecreateAwake),
     ...plan.podsToAwait.map(waitUntil('started')),
-    ...closeSteps(set, plan.podsStayingHeld),
+    ...closeSteps(set, plan.podsStayingHeld, goal),
   ]
 }
 
@@ -61,11 +67,12 @@ function waitUntil(until: keyof typeof WAIT_ARGS): (pod: SetPod) => HoldStep {
 }
 
 function patch({ name }: PodSet, changes: object): HoldStep {
-  return { kind: 'edit', args: ['patch', `sts/${name}`, '-p', JSON.stringify(changes)] }
+  return { kind: 'edit', args: ['patch', `sts/${name}`, AS_ZKOPS, '-p', JSON.stringify(changes)] }
 }
 
 function annotate({ name }: PodSet, changes: readonly string[]): readonly HoldStep[] {
-  return changes.length === 0 ? [] : [{ kind: 'edit', args: ['annotate', `sts/${name}`, '--overwrite', ...changes] }]
+  if (changes.length === 0) return []
+  return [{ kind: 'edit', args: ['annotate', `sts/${name}`, AS_ZKOPS, '--overwrite', ...changes] }]
 }
 
 /** The argument with which `kubectl annotate` removes an annotation. */
@@ -83,6 +90,25 @@ function recreate(pods: readonly SetPod[], { areAsleep }: { readonly areAsleep: 
 function originalStrategy(set: PodSet): unknown {
   const [, savedJson = ''] = Object.entries(annotationsOf(set)).find(([key]) => key.startsWith(HELD)) ?? []
   return attempt(() => JSON.parse(savedJson)) ?? set.object.spec?.updateStrategy
+}
+
+/**
+ * Records the owners of the set's fields before a hold, and restores them once a read shows that it has ended. These
+ * steps are too long to be printed.
+ */
+function ownerSteps(set: PodSet, { hold = [], isManual }: HoldGoal): readonly HoldStep[] {
+  if (set.isOpen || isManual) return []
+  const owners = set.object.metadata?.managedFields ?? []
+  const savedJson = annotationsOf(set)[OWNERS]
+  if (hold.length > 0) {
+    const json = JSON.stringify(owners)
+    const isRecordable = savedJson === undefined && owners.length > 0 && json.length <= MAX_OWNERS_LENGTH
+    return isRecordable ? [patch(set, { metadata: { annotations: { [OWNERS]: json } } })] : []
+  }
+  if (savedJson === undefined) return []
+  const recorded: unknown = attempt(() => JSON.parse(savedJson))
+  const managedFields = ownersAfterHold(Array.isArray(recorded) ? recorded.filter(isRecord) : [], owners)
+  return [patch(set, { metadata: { annotations: { [OWNERS]: null }, managedFields } })]
 }
 
 function recordSteps(
@@ -143,11 +169,16 @@ function wakeSteps(set: PodSet, pods: readonly SetPod[]): readonly HoldStep[] {
  * Removes the records of the released pods. The original update strategy is restored only with the last of them,
  * because it would restart any pod that stays held.
  */
-function closeSteps(set: PodSet, podsStayingHeld: readonly SetPod[]): readonly HoldStep[] {
+function closeSteps(
+  set: PodSet,
+  podsStayingHeld: readonly SetPod[],
+  { isManual = false }: HoldGoal,
+): readonly HoldStep[] {
   if (!set.isOpen) return []
   const isLast = podsStayingHeld.length === 0
   const keptKeys = podsStayingHeld.flatMap(({ name }) => [HELD + name, UNCHANGED + name])
   const isObsolete = (key: string): boolean => {
+    if (key === OWNERS) return isLast && isManual
     if (key === PAUSED || key === ORIGINAL) return isLast
     return (key.startsWith(HELD) || key.startsWith(UNCHANGED)) && !keptKeys.includes(key)
   }

@@ -18,6 +18,8 @@ export const HELD = 'held.zkops/'
 export const UNCHANGED = 'unchanged.held.zkops/'
 /** The original fields of the containers, while the template sleeps. */
 export const ORIGINAL = 'zkops/original-containers'
+/** The owners of the set's fields before the hold (field-owners.ts). */
+export const OWNERS = 'zkops/original-owners'
 /** The user's statement that no controller reverts the set. It lasts for one hold. */
 export const PAUSED = 'zkops/paused'
 /** Older versions of BusyBox reject "infinity". */
@@ -136,9 +138,10 @@ export function setAccess(container: Container, { spec }: StatefulSet): SetAcces
   }
 }
 
-/** Throws `stopped.command`. */
+/** Also reads the owners of the fields. Throws `stopped.command`. */
 export async function readAgain(set: SetAccess, signal: AbortSignal): Promise<PodSet> {
-  const [object = {}] = await objectsFrom<StatefulSet>(set.kubectl('get', 'sts', set.name, '-o', 'json'), signal)
+  const command = set.kubectl('get', 'sts', set.name, '--show-managed-fields', '-o', 'json')
+  const [object = {}] = await objectsFrom<StatefulSet>(command, signal)
   return withPods(set, object, signal)
 }
 

@@ -74,6 +74,8 @@ describeInFull('--hold', () => {
       await exits(0, `${REPAIR} --hold --execute`)
       await expectIntact(cluster, witness, before)
       expect(await exits(0, otherPods)).toBe(others)
+      const owners = "kubectl get sts/zk --show-managed-fields -o 'jsonpath={.metadata.managedFields[*].manager}'"
+      expect(await exits(0, owners)).toBe('helm kube-controller-manager')
 
       await backUp(cluster)
       const written = new Set(witness.names())

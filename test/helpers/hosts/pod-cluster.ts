@@ -73,7 +73,7 @@ export async function startPodCluster(network: Network, podManagementPolicy: str
   container.command = ['sh', '-ec', `date >"$(mktemp ${CLAIM}/data/start.XXXXXX)"; exec "$0"`, ...container.command]
   container.readinessProbe = { exec: { command: ['bash', '-ec', QUORUM_PROBE] } }
   writeFileSync(join(cwd, 'statefulset.json'), JSON.stringify(set))
-  await exits(0, 'kubectl create -f statefulset.json')
+  await exits(0, 'kubectl apply --server-side --field-manager=helm -f statefulset.json')
   await readyPods(3)
   const hosts = [0, 1, 2].map(kubelet.hostOf)
   await serving(hosts)

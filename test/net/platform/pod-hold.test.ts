@@ -4,6 +4,7 @@ import { withRestarts } from '../../../src/change/pods/blockers.ts'
 import { foreignHoldRefusal, holdRefusal } from '../../../src/change/pods/checks.ts'
 import { serverOf } from '../../../src/config/inventory/inventory.ts'
 import { containerOf } from '../../../src/net/platform/container.ts'
+import { ownersAfterHold } from '../../../src/net/platform/field-owners.ts'
 import { pinServer } from '../../../src/net/platform/pin-commands.ts'
 import { controllersOf, revertRefusal } from '../../../src/net/platform/pod-controllers.ts'
 import { holdLines, holdSteps } from '../../../src/net/platform/pod-hold.ts'
@@ -46,6 +47,8 @@ function setOf(letters: string, { spec = {}, metadata = {}, status = {}, exec = 
 }
 
 const LABELS = [
+  ['owners-back', /original-owners":null/],
+  ['owners', /^patch.*original-owners/],
   ['record', /^annotate.*=/],
   ['forget', /^annotate/],
   ['freeze', /OnDelete/],
@@ -69,9 +72,17 @@ function outline(set, goal): string {
 const PARALLEL = { spec: { podManagementPolicy: 'Parallel' } }
 const ASLEEP = { spec: { template: { spec: { containers: [{ ...SERVER, command: SLEEP }] } } } }
 const SAVED = { ...ASLEEP, metadata: { annotations: { 'zkops/original-containers': JSON.stringify([SERVER]) } } }
+const HELM = { manager: 'helm', operation: 'Apply', time: '1', fieldsV1: 'all' }
+const OWNED = { metadata: { managedFields: [HELM] } }
+const RECORDED = { metadata: { annotations: { 'zkops/original-owners': JSON.stringify([HELM]) } } }
 
 test.each([
   ['RRR', {}, {}, ''],
+  ['RuR', OWNED, { hold: ['zk-1'] }, 'owners record freeze sleep 1 restore'],
+  ['RuR', OWNED, { hold: ['zk-1'], isManual: true }, 'record freeze sleep 1 undo'],
+  ['RhR', OWNED, { release: ['zk-1'] }, '1 thaw forget'],
+  ['RhR', RECORDED, { release: ['zk-1'] }, '1 thaw forget'],
+  ['RRR', RECORDED, {}, 'owners-back'],
   ['RuR', {}, { hold: ['zk-1'] }, 'record freeze sleep 1 restore'],
   ['RuR', {}, { hold: ['zk-1'], isManual: true }, 'record freeze sleep 1 undo'],
   ['RhR', {}, { hold: ['zk-1'] }, ''],
@@ -92,6 +103,16 @@ test.each([
   ['sRR', {}, {}, ''],
 ])('the steps for the pods %s, case %#', (letters, options, goal, expected) => {
   expect(outline(setOf(letters, options), goal)).toBe(expected)
+})
+
+test('the earlier owners return, except where another manager has written since', () => {
+  const robbed = { ...HELM, fieldsV1: 'some' }
+  const zkops = { manager: 'zkops', operation: 'Update', time: '2' }
+  const editor = { manager: 'kubectl-edit', operation: 'Update', time: '1' }
+  const status = { manager: 'controller', operation: 'Update', subresource: 'status', time: '3' }
+  expect(ownersAfterHold([HELM, editor], [robbed, zkops, status])).toEqual([HELM, status, editor])
+  const applied = { ...HELM, time: '3', fieldsV1: 'new' }
+  expect(ownersAfterHold([HELM, editor], [applied, zkops])).toEqual([applied])
 })
 
 test('the commands name the context and namespace, and survive the second shell of ssh', () => {
