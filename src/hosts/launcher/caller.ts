@@ -51,9 +51,9 @@ export async function shellCaller(survey: Survey, route: Route, signal: AbortSig
 }
 
 async function unitCaller(unit: Unit, survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | Obstacle> {
-  const service = await queryService(unit.name, unit.environmentFiles, survey, route, signal)
+  const service = await queryService(unit.name, survey, route, signal)
   if (isObstacle(service)) return service
-  const files = await readUnitFiles(unit, service.environmentFiles, route, signal)
+  const files = await readUnitFiles(unit, route, signal)
   return {
     ...service.command,
     account: service.account,
@@ -72,7 +72,7 @@ export async function loadedCaller(
   route: Route,
   signal: AbortSignal,
 ): Promise<Caller | Obstacle> {
-  const service = await queryService(name, [], survey, route, signal)
+  const service = await queryService(name, survey, route, signal)
   if (isObstacle(service)) return service
   return {
     ...service.command,

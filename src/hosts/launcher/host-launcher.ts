@@ -11,7 +11,8 @@ import type { Carrier, FlagFile, FlagLauncher } from './launcher.ts'
 import { isObstacle, NO_EDITS, type Obstacle } from './launcher.ts'
 import { type LauncherHost, MAIN_CLASS, type Program, traceLauncher, tryJava } from './launcher-trace.ts'
 import { readText } from './read-text.ts'
-import { assignsVariable, commandCarriers, expandedCommand, extendsVariable } from './service.ts'
+import { otherReaders } from './readers.ts'
+import { assignsVariable, commandCarriers, expandedCommand, extendsVariable, type UnitFiles } from './service.ts'
 import { appendToShell } from './text.ts'
 
 /** The files of Debian's package that take new flags. */
@@ -43,23 +44,39 @@ export async function hostLauncher(
       return { path, syntax: 'shell', text: await readText(route, path, signal), isOwn }
     }),
   )
+  const files = await withOtherReaders([...(caller.unit?.files ?? []), ...shellFiles], host)
+  const unit = caller.unit && { ...caller.unit, files: files.filter(({ syntax }) => syntax !== 'shell') }
+  const ownShellFiles = files.filter(({ syntax, isOwn }) => syntax === 'shell' && isOwn)
   // Of two files of one kind, the later can override the earlier, so new flags are tried there first.
   const flagFiles = [
-    ...shellFiles.filter(({ path }) => DEBIAN_FILE.test(path)),
-    ...shellFiles.filter(({ path }) => settings.includes(path)),
+    ...ownShellFiles.filter(({ path }) => DEBIAN_FILE.test(path)),
+    ...ownShellFiles.filter(({ path }) => settings.includes(path)),
   ].reverse()
   const environment = caller.environment(NO_EDITS)
   return {
     name: program.path,
     unit: caller.unit?.name,
     wrapper: wrapperOf(program, caller),
-    files: [...(caller.unit?.files ?? []), ...shellFiles],
+    files,
     command,
     environment,
-    carriers: (isHeap) => carriersOf(program, caller, flagFiles, isHeap),
+    carriers: (isHeap) => carriersOf(program, unit, flagFiles, isHeap),
     ask: async (edits) => (await traceLauncher(host, edits)).command,
     tryJava: (flags) => tryJava(host, command.java, flags, environment),
   }
+}
+
+/** A file that something outside the ensemble reads too is not the server's own. */
+async function withOtherReaders(
+  files: readonly FlagFile[],
+  { survey, route, signal }: LauncherHost,
+): Promise<readonly FlagFile[]> {
+  const ownPaths = files.filter(({ isOwn }) => isOwn).map(({ path }) => path)
+  const readers = await otherReaders(ownPaths, survey, route, signal)
+  return files.map((file) => {
+    const otherReader = readers.get(file.path)
+    return otherReader === undefined ? file : { ...file, isOwn: false, otherReader }
+  })
 }
 
 async function programOf(
@@ -102,7 +119,7 @@ function wrapperOf({ kind, path }: Program, { unit, initScript, environment }: C
  */
 function carriersOf(
   { kind }: Program,
-  { unit }: Caller,
+  unit: UnitFiles | undefined,
   flagFiles: readonly FlagFile[],
   isHeap: boolean,
 ): readonly Carrier[] {

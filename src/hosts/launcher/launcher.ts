@@ -13,6 +13,8 @@ export interface FlagFile {
   readonly text: string | null
   /** False for a file of a package, or one that other services use too. */
   readonly isOwn: boolean
+  /** Names a service or a server outside the ensemble that reads the file too. */
+  readonly otherReader?: string
 }
 
 export interface JavaCommand {

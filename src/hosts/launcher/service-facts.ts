@@ -17,12 +17,6 @@ import type { Variables } from './service.ts'
 /** The uid, the gid, and the groups with commas between them. */
 export type Account = readonly [uid: string, gid: string, groups: string]
 
-export interface EnvironmentFile {
-  readonly path: string
-  /** The unit files on the host that name this file in EnvironmentFile=. */
-  readonly usedBy: readonly string[]
-}
-
 /** What the command of a service runs, as currently loaded. */
 export interface ServiceCommand {
   /** It differs from the launcher of the running server if the service was changed to another release. */
@@ -41,18 +35,16 @@ interface ServiceFacts {
   readonly variables: Variables
   /** What its wrapper script or command sets. These take precedence over the files of a unit. */
   readonly overrides: Variables
-  readonly environmentFiles: readonly EnvironmentFile[]
 }
 
 /** `name` is that of a unit or an init script. Throws the failures of `exec`. */
 export async function queryService(
   name: string,
-  environmentFiles: readonly string[],
   survey: Survey,
   route: Route,
   signal: AbortSignal,
 ): Promise<ServiceFacts | Obstacle> {
-  const output = await askHost(route, serviceScript(name, environmentFiles, survey), { signal })
+  const output = await askHost(route, serviceScript(name, survey), { signal })
   const account = accountOf(output, survey)
   if (account === undefined) return `the user of ${name} is unknown`
 
@@ -69,7 +61,6 @@ export async function queryService(
     cwd: output.detail('cwd') || '/',
     variables,
     overrides: overridesOf(output, variables),
-    environmentFiles: environmentFiles.map((path, i) => ({ path, usedBy: output.lines(`users.${i}`) })),
   }
 }
 
@@ -94,15 +85,12 @@ export function parseVariables(lines: readonly string[]): Variables {
   return Object.fromEntries(lines.map((line) => line.split(/=(.*)/s, 2)))
 }
 
-const UNIT_DIRECTORIES = '/etc/systemd/system /lib/systemd/system /usr/lib/systemd/system'
-
 /**
  * Prints one section for each fact about a service: its `account` and `cwd`, the configuration directory in its command
  * (`option`), the facts `launcher`, `inexact` and `command`, and three layers of its environment: `inherited` from the
- * login and systemd, its own `variables`, and the `exports` of a wrapper script. `users.N` has the unit files that name
- * its environment file N.
+ * login and systemd, its own `variables`, and the `exports` of a wrapper script.
  */
-function serviceScript(name: string, environmentFiles: readonly string[], survey: Survey): string[] {
+function serviceScript(name: string, survey: Survey): string[] {
   return [
     // These functions need the file name patterns that service.sh turns off.
     'set +f',
@@ -114,8 +102,5 @@ function serviceScript(name: string, environmentFiles: readonly string[], survey
     'section inherited; login_environment "$account"; ! has_systemd || systemctl show-environment | grep -v "^[^=]*=[$]"',
     'section variables; facts "$name" variable',
     'section exports; facts "$name" export',
-    ...environmentFiles.map(
-      (path, i) => `section users.${i}; grep -rlE ${call(`^EnvironmentFile=-?${path}$`)} ${UNIT_DIRECTORIES}`,
-    ),
   ]
 }

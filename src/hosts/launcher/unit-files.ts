@@ -1,6 +1,6 @@
 /*
  * Reads the files that define the environment of a systemd unit, in ascending order of precedence. A file is the
- * unit's own (`isOwn`) if zkops may edit it for this server alone.
+ * unit's own (`isOwn`) if zkops may edit it, provided that nothing else reads it (readers.ts).
  */
 
 import { posix } from 'node:path'
@@ -9,7 +9,6 @@ import type { Route } from '../supervisor/command.ts'
 import type { FlagFile } from './launcher.ts'
 import { readText } from './read-text.ts'
 import { dropInOf, type UnitFiles } from './service.ts'
-import type { EnvironmentFile } from './service-facts.ts'
 
 type UnreadFile = Omit<FlagFile, 'text'>
 
@@ -17,16 +16,11 @@ type UnreadFile = Omit<FlagFile, 'text'>
 const UNEDITABLE_ENVIRONMENT = /[*?]|^\/etc\/environment$|^\/run\//
 
 /** Missing files are left out, except for the drop-in of zkops, which an edit may create. */
-export async function readUnitFiles(
-  unit: Unit,
-  environmentFiles: readonly EnvironmentFile[],
-  route: Route,
-  signal: AbortSignal,
-): Promise<UnitFiles> {
-  const { name } = unit
+export async function readUnitFiles(unit: Unit, route: Route, signal: AbortSignal): Promise<UnitFiles> {
+  const { name, environmentFiles } = unit
   const candidates = [
     ...definitionPaths(unit).map((path) => describeDefinition(name, path)),
-    ...environmentFiles.map((file) => describeEnvironmentFile(name, file)),
+    ...environmentFiles.map(describeEnvironmentFile),
   ]
   const files = await Promise.all(
     candidates.map(async (file) => ({ ...file, text: await readText(route, file.path, signal) })),
@@ -45,9 +39,8 @@ function describeDefinition(unit: string, path: string): UnreadFile {
   return { path, syntax: 'unit', isOwn: path.startsWith('/etc/') && belongsTo(unit, path) }
 }
 
-function describeEnvironmentFile(unit: string, { path, usedBy }: EnvironmentFile): UnreadFile {
-  const affectsOtherUnits = usedBy.some((unitFile) => !belongsTo(unit, unitFile))
-  return { path, syntax: 'environment', isOwn: !affectsOtherUnits && !UNEDITABLE_ENVIRONMENT.test(path) }
+function describeEnvironmentFile(path: string): UnreadFile {
+  return { path, syntax: 'environment', isOwn: !UNEDITABLE_ENVIRONMENT.test(path) }
 }
 
 /** Whether a path is the file of this unit or one of its drop-ins, as opposed to a template or another unit. */

@@ -98,7 +98,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.launcher': {
     summary: "No file of a member's launcher can carry the change of its JVM flags.",
-    cause: "The flag is set in a container's definition, in the environment of a start by hand, or in a shared file.",
+    cause:
+      "The flag is set in a container's definition, in the environment of a start by hand, or in a file that another ensemble or service also reads.",
     remedy: 'Change it in the place that the message names, and run "zkops roll restart".',
   },
   'refused.lint': {

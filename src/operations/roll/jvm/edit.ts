@@ -6,7 +6,7 @@
 import { redactJvmFlag } from '../../../config/disclosure.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
 import { effectiveFlags, isEmpty, unmetFlags, valuesIn, type WantedFlags } from '../../../hosts/launcher/flags.ts'
-import type { FlagLauncher, JavaCommand, Obstacle, Texts } from '../../../hosts/launcher/launcher.ts'
+import type { FlagFile, FlagLauncher, JavaCommand, Obstacle, Texts } from '../../../hosts/launcher/launcher.ts'
 import { mentions, occurrencesIn, replaceFlags } from '../../../hosts/launcher/text.ts'
 
 export interface FlagEdit {
@@ -113,6 +113,9 @@ function keepsOtherFlags(before: readonly string[], after: readonly string[], wa
 /** Tells the operator where a flag that no edit could change has to be set by hand. */
 function explainUnmetFlag({ name: launcher, unit, files, environment, command }: FlagLauncher, name: string): string {
   const flag = redactJvmFlag(name)
+  const sharedFiles = files.filter(({ otherReader }) => otherReader !== undefined)
+  const sharedFile = sharedFiles.findLast(({ text }) => mentions(text ?? '', name))
+  if (sharedFile !== undefined) return `${flag} is set in ${sharingText(sharedFile)}`
   const foreignFile = files.findLast(({ text, isOwn }) => !isOwn && mentions(text ?? '', name))
   if (foreignFile !== undefined) {
     return `${flag} is set in ${foreignFile.path}, which is not this server's own file. Edit that file`
@@ -122,6 +125,11 @@ function explainUnmetFlag({ name: launcher, unit, files, environment, command }:
   if (variables.length > 0) {
     return `${flag} comes from ${variables.join(' and ')} in the environment. Change that in ${caller}`
   }
+  const lastSharedFile = sharedFiles.at(-1)
+  if (lastSharedFile !== undefined) return `${flag} would have to be set in ${sharingText(lastSharedFile)}`
   if (effectiveFlags(command.flags).has(name)) return `${launcher} sets ${flag} itself. Edit that script`
   return `${launcher} reads no file that can take ${flag}. Set it in ${caller}`
 }
+
+const sharingText = ({ path, otherReader }: FlagFile): string =>
+  `${path}, which ${otherReader} also reads. Give this server a file of its own, or edit that one for both`
