@@ -27,6 +27,7 @@ import { judgeDataFiles } from './data-files.ts'
 import { judgeDisks } from './disks.ts'
 import { judgeLauncher, type LauncherEvidence } from './launcher.ts'
 import { judgeMembership } from './membership.ts'
+import { exposureWarning } from './rewritten-config.ts'
 import { judgeAccess } from './start-files.ts'
 
 export interface MemberEvidence extends LauncherEvidence {
@@ -184,12 +185,12 @@ function migratesToDynamicFile(next: NextStart | UnknownStart, release: Release)
   return supportsReconfig && next.config.dynamic === null && isOn(next.config, 'reconfigEnabled', release)
 }
 
-function judgeConfigDirectory(id: number, { survey, config }: NextStart): Outcome {
+function judgeConfigDirectory(id: number, next: NextStart): Outcome {
+  const { survey, config } = next
   const { configDir } = survey
   if (configDir?.writable.answer !== 'no') {
-    return passIfExamined([
-      checkItem(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', UNKNOWN_USER),
-    ])
+    const item = checkItem(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', UNKNOWN_USER)
+    return passIfExamined([item], exposureWarning(id, next))
   }
   const problem = `server ${id} cannot store the membership in ${configDir.path}: ${configDir.writable.why}`
   const command = configDirectoryCommand(survey)

@@ -31,6 +31,7 @@ export interface ServerProcess {
   readonly uid: number | undefined
   /** Measured by the host's clock. */
   readonly startedAtMs: number | undefined
+  readonly umask?: number | undefined
   readonly swappedBytes: number | undefined
   readonly openFiles: number | undefined
   readonly maxOpenFiles: number | undefined
@@ -48,6 +49,7 @@ export interface ServerProcess {
 
 export interface OpenedPath {
   readonly readable: Permission
+  readonly mode: number
   /** The last change of its content or attributes. Unlike the modification time, a copy does not preserve it. */
   readonly changedMs: number
 }

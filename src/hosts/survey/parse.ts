@@ -112,9 +112,9 @@ function launchFacts(
 
 function openedPaths(permissions: Permissions): Survey['paths'] {
   return new Map(
-    [...permissions.inodes].map(([path, { changedMs }]) => [
+    [...permissions.inodes].map(([path, { changedMs, mode }]) => [
       path,
-      { changedMs, readable: permissions.check(path, READ) },
+      { changedMs, mode, readable: permissions.check(path, READ) },
     ]),
   )
 }

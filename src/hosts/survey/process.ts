@@ -28,12 +28,14 @@ export function processOf({ detail, text }: SectionReader): ServerProcess | unde
   }
   const bootSeconds = field('btime')
   const swappedKib = field('VmSwap:')
+  const umask = /^Umask:\s+([0-7]+)/m.exec(text('status'))?.[1]
   const ticks = detail('stat').split(' ')[START_FIELD]
   return {
     pid: Number(detail('process')),
     // The line has the real uid first, and then the effective one.
     uid: field('Uid:\\s+\\d+'),
     startedAtMs: bootSeconds && ticks ? 1000 * bootSeconds + TICK_MS * Number(ticks) : undefined,
+    umask: umask === undefined ? undefined : Number.parseInt(umask, 8),
     swappedBytes: swappedKib === undefined ? undefined : 1024 * swappedKib,
     // Only the owner of a process may list its descriptors.
     openFiles: Number(detail('descriptors')) || undefined,

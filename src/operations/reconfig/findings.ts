@@ -99,6 +99,13 @@ export const RECONFIG_FINDINGS = {
     remedy: 'Correct the file before that member is restarted.',
     source: 'zkops help preflight',
   },
+  'reconfig.secret-readable': {
+    summary: 'The membership change makes a secret in zoo.cfg readable by all users.',
+    cause: 'Each server replaces its zoo.cfg with a new file, whose mode follows from the umask of the server.',
+    evidence: 'The member, the file, the umask and the settings.',
+    remedy: 'First close the directory of zoo.cfg to other users (chmod o-rwx), or run the server with UMask=0077.',
+    source: 'QuorumPeerConfig.editStaticConfig',
+  },
   'reconfig.disk': {
     summary: 'A member may lack disk space for another snapshot.',
     cause: 'The free disk space is less than the size of the data in memory.',

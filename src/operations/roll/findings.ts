@@ -114,10 +114,11 @@ export const ROLL_FINDINGS = {
   },
   'roll.secret-readable': {
     summary: 'The roll writes a secret into a file that all users can read.',
-    cause: 'The new zoo.cfg keeps the mode of the old one.',
+    cause:
+      'The new zoo.cfg keeps the mode of the old one. With reconfigEnabled, the server replaces the file with its own umask, so a private mode does not last.',
     evidence: 'The members and the settings.',
     remedy:
-      "First make zoo.cfg readable only by the server's user. From 3.8 on, passwordPath can name a private file with a store's password.",
+      "First give the directory of zoo.cfg to the server's user or group, and close it to others (chmod o-rwx DIR). That lasts when the server rewrites the file. From 3.8 on, passwordPath can name a private file with a store's password.",
     source: 'zkops help secure-an-ensemble',
   },
   'roll.config-not-persistent': {

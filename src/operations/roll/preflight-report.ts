@@ -32,12 +32,9 @@ export function preflightNotes(answers: readonly Answer[]): readonly string[] {
 }
 
 export function preflightFindings(answers: readonly Answer[], view: RollView): readonly Finding[] {
-  const warnings = warningsOf(answers).map(({ server, cause, message }) =>
-    rollFinding(
-      cause === 'fips-digest' ? 'roll.upgrade-sasl' : 'roll.preflight',
-      'warning',
-      message,
-      server === null ? {} : { member: String(server) },
+  const warnings = answers.flatMap((answer) =>
+    warningsOf([answer]).map(({ server, message }) =>
+      rollFinding(codeOf(answer), 'warning', message, server === null ? {} : { member: String(server) }),
     ),
   )
   const unchecked = view.members.filter(({ id }) =>
@@ -49,4 +46,9 @@ export function preflightFindings(answers: readonly Answer[], view: RollView): r
   const message = `not checked whether the data directory is empty: ${unchecked.map(({ name }) => name).join(', ')}`
   const severity = unchecked.every(({ ready }) => ready) ? 'info' : 'warning'
   return [...warnings, rollFinding('roll.data-not-checked', severity, message)]
+}
+
+function codeOf({ cause, question, answer }: Answer): 'roll.upgrade-sasl' | 'roll.secret-readable' | 'roll.preflight' {
+  if (cause === 'fips-digest') return 'roll.upgrade-sasl'
+  return question === 'config-directory' && answer !== 'no' ? 'roll.secret-readable' : 'roll.preflight'
 }
