@@ -28,6 +28,9 @@ export interface NextCommand {
   readonly mayChange: boolean
 }
 
+/** A settings file can test the launcher's argument, to set flags for `start` that `print-cmd` does not show. */
+const READS_ACTION = /^[^#\n]*\$\{?[1@*]/m
+
 /** `survey` has the process and the installation. Returns the reason if the command is unknown. Throws like `exec`. */
 export async function nextCommandOf(
   survey: Survey,
@@ -44,14 +47,14 @@ export async function nextCommandOf(
   const callerText = caller.serviceProgram ?? written ?? program.path
   const isCalledDirectly = callerText.includes(posix.basename(program.path)) && !caller.isInexact
   const isFollowed = program.kind === 'debian' || isCalledDirectly
-  const hasUnreadFile = survey.launchers.some(({ status }) => status !== 'read')
+  const hasOpaqueFile = survey.launchers.some(({ status, content }) => status !== 'read' || READS_ACTION.test(content))
   const environment = caller.environment(NO_EDITS)
   return {
     kind: program.kind,
     flags: command.flags,
     environment,
     unpredictedNames: await namesOfJavaWrapper(command.java, environment, survey, subject, signal),
-    isPartial: !isFollowed || hasUnreadFile || command.flags.some((flag) => flag.startsWith('@')),
+    isPartial: !isFollowed || hasOpaqueFile || command.flags.some((flag) => flag.startsWith('@')),
     mayChange: written !== undefined && (caller.serviceProgram === undefined || !startsOnly(written)),
   }
 }

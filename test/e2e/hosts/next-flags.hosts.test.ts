@@ -87,7 +87,7 @@ describeInFull('the flags of the next start', () => {
     await using ensemble = await deployLayout('forking')
     const id = (await ensemble.leader()) === 1 ? 2 : 1
     await ensemble.host(id).must('rm /opt/zookeeper/conf/java.env')
-    const repair = `data repair --member ${id} --remedy data.set-aside`
+    const repair = `data repair --member ${id} --remedy data.resync`
     await expectLoss(ensemble, `${repair} --execute`)
     await run(ensemble, `${repair} --accept jvm-flags --dry-run`)
   })

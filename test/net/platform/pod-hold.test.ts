@@ -49,7 +49,7 @@ function setOf(letters: string, { spec = {}, metadata = {}, status = {}, exec = 
 const LABELS = [
   ['owners-back', /original-owners":null/],
   ['owners', /^patch.*original-owners/],
-  ['record', /^annotate.*=/],
+  ['record', /^annotate.*--overwrite.*=/],
   ['forget', /^annotate/],
   ['freeze', /OnDelete/],
   ['thaw', /RollingUpdate/],
