@@ -170,10 +170,11 @@ owner_account() (
 
 # evaluate_launcher ACCOUNT DIRECTORY LAUNCHER OPTION ARGUMENT prints the facts "config", "pidPath", "logDirectory" and "command".
 # It reads the environment from standard input, so that no command line shows it. Only root and that account can call it.
+# OPTION becomes ZOOCFGDIR, because zkEnv.sh does not see the launcher's arguments when launcher.sh sources it.
 evaluate_launcher() {
   grep -q "zkEnv[.]sh" "$3" || return 0
-  { echo PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; grep "^[A-Za-z_].*="; } | tr "\n" "\0" |
-    as_account "$1" $(! has_timeout || echo timeout 20) bash -c "$launcher_script" "$3" "${2:-/}" ${4:+--config "$4"} print-cmd ${5:+"$5"} |
+  { echo PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; grep "^[A-Za-z_].*="; [ -z "$4" ] || printf "ZOOCFGDIR=%s\n" "$4"; } | tr "\n" "\0" |
+    as_account "$1" $(! has_timeout || echo timeout 20) bash -c "$launcher_script" "$3" "${2:-/}" print-cmd ${5:+"$5"} |
     sed -n "/^zkops config \//b fact; /^zkops pidPath \//b fact; /^zkops logDirectory ./b fact; /^zkops /d
       /org[.]apache[.]zookeeper[.]server[.].*Mai[n]/s/^/command /p; d; :fact
       s/^zkops //; s/\/bin\/[.][.]\//\//; p"
