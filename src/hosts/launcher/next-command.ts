@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path'
 import { flagName } from '../../config/launcher/flag-name.ts'
+import { installationLibrary } from '../../datadir/installation/script.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { call } from '../../support/shell-words.ts'
 import { chooseSupervisor } from '../supervisor/choose.ts'
@@ -95,8 +96,20 @@ async function trace(
   }
   const program = (await debianProgram(caller, route, signal)) ?? caller.launcher
   if (program === undefined || needsRoot(program, survey)) return undefined
+  if (caller.account[0] === '0' && !(await belongsToRoot(program, host))) return undefined
   const { command } = await traceLauncher({ ...host, program }, NO_EDITS)
   return command && { program, command }
+}
+
+/** What `owner_account` in installation.sh prints if root owns all files. */
+const NO_OTHER_OWNER = '65534 65534'
+
+/** The launcher of a server that runs as root is traced as root, so no other user may own its files. */
+async function belongsToRoot({ path }: Program, host: Omit<LauncherHost, 'program'>): Promise<boolean> {
+  const { caller, survey, route, signal } = host
+  const directory = caller.environment(NO_EDITS).ZOOCFGDIR ?? posix.dirname(survey.files.config!.path)
+  const lines = [installationLibrary(), `section owner; ${call('owner_account', path, directory)}`]
+  return (await askHost(route, lines, { signal })).lines('owner')[0] === NO_OTHER_OWNER
 }
 
 /** Some sites put a script in the place of Java, which adds flags of its own. */
