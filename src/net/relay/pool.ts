@@ -3,6 +3,7 @@ import { interrupted } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import type { Executor } from '../remote/command.ts'
+import { SESSION_WAIT } from '../remote/shared-ssh.ts'
 import { RelayError, type Transport, type TransportUse } from '../transport.ts'
 import { Relay } from './relay.ts'
 
@@ -89,7 +90,8 @@ export class RelayPool {
 
   #lateText(): string {
     const what = this.#relays.size < MAX_RELAYS ? 'no response' : `all ${MAX_RELAYS} relays were in use`
-    return `${what} within ${this.#startMs / 1000} s`
+    const hasWaited = [...this.#relays].some((relay) => relay.hasWaited)
+    return `${what} within ${this.#startMs / 1000} s${hasWaited ? `, ${SESSION_WAIT}` : ''}`
   }
 
   #dispatch(): void {

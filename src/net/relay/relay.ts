@@ -18,7 +18,7 @@ import type { Socket } from 'node:net'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
-import { type Executor, throughExec } from '../remote/command.ts'
+import { type Executor, type Invocation, throughExec } from '../remote/command.ts'
 import { spawnGroup } from '../remote/process-group.ts'
 import { lastLines } from '../remote/run.ts'
 import { packagedScript } from '../remote/script.ts'
@@ -45,7 +45,10 @@ type Pipes = readonly [stdin: Socket, stdout: Socket, stderr: Socket]
 export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   /** The shortest round trip so far. */
   delayMs = Number.POSITIVE_INFINITY
+  /** Whether its start had to wait for a session of the user's ssh connection. */
+  hasWaited = false
   readonly #host: string
+  readonly #command: Invocation
   readonly #mark = `zkops${randomBytes(8).toString('hex')}`
   readonly #login = new AbortController()
   /** The session, the child, its supervision and its pipes are set after the login. */
@@ -71,15 +74,22 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     super()
     this.#host = host
     const words = [LOADER, packagedScript('relay'), this.#mark, unbracketed(host)].map(quoted)
-    const command = throughExec(`exec sh -c ${words.join(' ')}`, executor.exec, executor)
-    openSession(command, this.#login.signal)
+    this.#command = throughExec(`exec sh -c ${words.join(' ')}`, executor.exec, executor)
+    this.#open()
+  }
+
+  #open(): void {
+    openSession(this.#command, this.#login.signal)
       .then((session) => this.#start(session))
-      .catch((error) => this.#fail(`cannot start ${command.program}: ${error.message}`))
+      .catch((error) => this.#fail(`cannot start ${this.#command.program}: ${error.message}`))
   }
 
   #start(session: Session): void {
     if (this.#hasEnded) return session.end(false)
     this.#session = session
+    session.onShortage(() => {
+      if (this.#isReady && this.#socket === undefined) this.stop('its ssh session was needed')
+    })
     ensureWatchdog()
     this.#child = spawnGroup(session.invocation, 'pipe', false)
     this.#child.on('error', (error) => this.#fail(`cannot start ${session.invocation.program}: ${error.message}`))
@@ -231,11 +241,20 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   async #onExit(code: number | null): Promise<void> {
     const connectionErrors = (await this.#session?.connectionErrors(code)) ?? ''
     const errors = `${this.#errors}${this.#partialLine}${connectionErrors}`
+    const wasRefused = !this.#isGreeted && this.#session?.wasRefused(errors)
     this.#endSession({ isSilent: false })
+    for (const pipe of this.#pipes) pipe.destroy()
+    if (wasRefused) return this.#reopen()
     const lastOutput = lastLines(errors) || lastLines(this.#banner)
     this.#fail(lastOutput.replaceAll(this.#mark, '').trim() || exitText(code))
     clearTimeout(this.#timer)
-    for (const pipe of this.#pipes) pipe.destroy()
+  }
+
+  #reopen(): void {
+    this.hasWaited = true
+    this.#errors = ''
+    this.#partialLine = ''
+    this.#open()
   }
 }
 

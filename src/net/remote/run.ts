@@ -17,7 +17,7 @@ import { ensureWatchdog } from '../../support/watchdog.ts'
 import type { Invocation, MemberCommand } from './command.ts'
 import { commandStarter, spawnGroup } from './process-group.ts'
 import { RunningCommand } from './running-command.ts'
-import { openSession } from './shared-ssh.ts'
+import { openSession, SESSION_WAIT } from './shared-ssh.ts'
 
 export interface RunOptions {
   readonly timeoutMs: number
@@ -53,28 +53,43 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
   const spawn = options.isComplete === undefined ? await commandStarter() : spawnScript
   signal.throwIfAborted()
   const cancellation = new AbortController()
-  const timeoutError = new ZkopsError('server.timeout', `${command.text} did not finish within ${timeoutMs / 1000} s`)
-  const timer = setTimeout(() => cancellation.abort(timeoutError), timeoutMs)
+  let delayText = ''
+  const timeoutError = (): ZkopsError =>
+    new ZkopsError('server.timeout', `${command.text} did not finish within ${timeoutMs / 1000} s${delayText}`)
+  const timer = setTimeout(() => cancellation.abort(timeoutError()), timeoutMs)
   const abort = () => cancellation.abort(signal.reason)
   onAbort(signal, abort)
 
   try {
-    const session = await openSession(command, cancellation.signal)
-    let child: ChildProcess | undefined
-    try {
-      child = spawnCommand(command, session.invocation, options, spawn)
-      if (child.pid === undefined) throw cannotStartError(command.text, await awaitSpawnError(child))
-      const running = new RunningCommand(child, child.pid, { ...options, signal: cancellation.signal }, timer)
-      const result = await running.complete()
-      const connectionErrors = await session.connectionErrors(result.exitCode)
-      return { ...result, stderr: result.stderr + connectionErrors, output: result.output + connectionErrors }
-    } finally {
-      const hasPrintedNothing = (child?.stdout as Socket | undefined)?.bytesRead === 0
-      session.end(cancellation.signal.aborted && hasPrintedNothing)
+    for (;;) {
+      const result = await runInSession(command, { ...options, signal: cancellation.signal }, spawn, timer)
+      if (result !== 'refused') return result
+      delayText = `, ${SESSION_WAIT}`
     }
   } finally {
     clearTimeout(timer)
     signal.removeEventListener('abort', abort)
+  }
+}
+
+async function runInSession(
+  command: MemberCommand,
+  options: RunOptions,
+  spawn: typeof spawnScript,
+  timer: NodeJS.Timeout,
+): Promise<CommandResult | 'refused'> {
+  const session = await openSession(command, options.signal)
+  let child: ChildProcess | undefined
+  try {
+    child = spawnCommand(command, session.invocation, options, spawn)
+    if (child.pid === undefined) throw cannotStartError(command.text, await awaitSpawnError(child))
+    const result = await new RunningCommand(child, child.pid, options, timer).complete()
+    if (session.wasRefused(result.output)) return 'refused'
+    const connectionErrors = await session.connectionErrors(result.exitCode)
+    return { ...result, stderr: result.stderr + connectionErrors, output: result.output + connectionErrors }
+  } finally {
+    const hasPrintedNothing = (child?.stdout as Socket | undefined)?.bytesRead === 0
+    session.end(options.signal.aborted && hasPrintedNothing)
   }
 }
 

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { attempt } from '../../support/errors.ts'
 import { readStart } from '../../support/file-status.ts'
 import type { Invocation } from './command.ts'
+import { refusalIn } from './ssh-borrowing.ts'
 import { parseSsh, type SshCommand, timeLimitMs } from './ssh-command.ts'
 import type { ConnectionState, SshConnection } from './ssh-connection.ts'
 import { leaseConnection } from './ssh-pool.ts'
@@ -17,13 +18,22 @@ export interface Session {
   readonly invocation: Invocation
   /** The error output of the shared connection, if the command exited because the connection ended. Otherwise empty. */
   connectionErrors(exitCode: number | null): Promise<string>
+  /** Whether the user's connection has refused the command. It has then not run, and needs another session. */
+  wasRefused(errors: string): boolean
+  /** Calls `listener` whenever another command has to wait for a session, until this one ends. */
+  onShortage(listener: () => void): void
   /**
    * Must be called once zkops is done with the command. `isSilent` means that the command neither printed nor exited.
    */
   end(isSilent: boolean): void
 }
 
+/** Completes the message of a timeout after `wasRefused`. */
+export const SESSION_WAIT = "after waiting for a free session on your shared ssh connection (sshd's MaxSessions)"
+
 const POLL_MS = 4
+/** The pause before the user's connection is asked again for a session. */
+const FULL_MS = 250
 /** If a command is aborted after being silent for this long, later commands get a new connection. */
 const SILENT_MS = 2000
 /** An ssh master ends its sessions before it prints the reason, so zkops waits this long for that message. */
@@ -35,6 +45,8 @@ const TIMED_OUT = 124
 const unsharedSession = (invocation: Invocation): Session => ({
   invocation,
   connectionErrors: async () => '',
+  wasRefused: () => false,
+  onShortage() {},
   end() {},
 })
 
@@ -48,22 +60,42 @@ export async function openSession(invocation: Invocation, signal: AbortSignal): 
   const { connection, release } = leaseConnection(command)
 
   const deadline = performance.now() + timeLimitMs(command)
-  while (connection.state === 'opening' && !signal.aborted && performance.now() < deadline) await sleep(POLL_MS)
+  while (mustWait(connection) && !signal.aborted && performance.now() < deadline) await sleep(POLL_MS)
   const { state } = connection
-  const waitEndedAt = performance.now()
-  if (state === 'open' && !signal.aborted) {
-    return {
-      invocation: connection.client(command),
-      connectionErrors: async (exitCode) => (exitCode === SSH_FAILED ? awaitDisconnectErrors(connection) : ''),
-      end: (isSilent) => release(isSilent && performance.now() - waitEndedAt > SILENT_MS),
-    }
-  }
+  if ((state === 'open' || state === 'borrowed') && !signal.aborted) return sharedSession(connection, command, release)
 
   // A login that is interrupted soon after its start is not suspect.
-  const isLoginStuck = state === 'opening' && (!signal.aborted || waitEndedAt - connection.startedAt > SILENT_MS)
+  const isLoginStuck = state === 'opening' && (!signal.aborted || performance.now() - connection.startedAt > SILENT_MS)
   release(isLoginStuck)
   signal.throwIfAborted()
   return unsharedSession(state === 'foreign' ? invocation : fallbackInvocation(connection, state, command))
+}
+
+function mustWait({ state, fullAt }: SshConnection): boolean {
+  return state === 'opening' || (state === 'borrowed' && performance.now() - fullAt < FULL_MS)
+}
+
+function sharedSession(connection: SshConnection, command: SshCommand, release: (isSuspect: boolean) => void): Session {
+  const startedAt = performance.now()
+  const isOwn = connection.state === 'open'
+  let shortageListener = (): void => {}
+  return {
+    invocation: connection.client(command),
+    connectionErrors: async (exitCode) => (isOwn && exitCode === SSH_FAILED ? awaitDisconnectErrors(connection) : ''),
+    wasRefused(errors) {
+      const refusal = refusalIn(errors)
+      if (refusal !== undefined) connection.noteRefusal(refusal)
+      return refusal !== undefined
+    },
+    onShortage(listener) {
+      shortageListener = listener
+      connection.shortageListeners.add(listener)
+    },
+    end(isSilent) {
+      connection.shortageListeners.delete(shortageListener)
+      release(isSilent && performance.now() - startedAt > SILENT_MS)
+    },
+  }
 }
 
 /** What runs in place of a command whose connection was not open at the end of the wait. */

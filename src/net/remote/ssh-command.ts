@@ -9,7 +9,7 @@ export interface SshCommand {
   /** The words of each program that runs ssh, such as `sshpass -e`. */
   readonly wrappers: readonly (readonly string[])[]
   readonly ssh: string
-  /** Without those that select or create a shared connection. */
+  /** Without -M and -S, which would override the settings of zkops. */
   readonly options: readonly Option[]
   readonly destination: string
   readonly remote: readonly string[]
@@ -35,7 +35,6 @@ const SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 }
 /** The letters of the ssh options that are understood: those without a value, and those with one. */
 const SWITCHES = '46AaCgKkMnqTtvXxYy'
 const WITH_VALUE = 'BbcDEeFIiJLlmoPpRS'
-const SHARING_FLAGS = ['-M', '-S']
 
 /** Undefined unless the invocation runs a remote command with a program named ssh, and all words before it are understood. */
 export function parseSsh({ program, args }: Invocation): SshCommand | undefined {
@@ -57,8 +56,13 @@ export function parseSsh({ program, args }: Invocation): SshCommand | undefined 
   if (leadingOptions === undefined || trailingOptions === undefined) return undefined
   if (destination === undefined || words.length === 0) return undefined
 
-  const options = [...leadingOptions, ...trailingOptions].filter(([flag]) => !SHARING_FLAGS.includes(flag))
+  const options = [...leadingOptions, ...trailingOptions].flatMap(overridable)
   return { wrappers, ssh, options, destination, remote: words }
+}
+
+function overridable(option: Option): Option[] {
+  if (option[0] === '-M') return []
+  return option[0] === '-S' ? [['-o', `ControlPath="${option[1]}"`]] : [option]
 }
 
 /** Removes a known wrapper and its arguments from the start of `words`, and returns them. */
@@ -124,8 +128,11 @@ const isTimeout = ([program]: readonly string[]): boolean => basename(program!) 
  */
 export function loginOf(command: SshCommand, flag: '-G' | '-N'): SshCommand {
   const wrappers = command.wrappers.filter((wrapper) => !isTimeout(wrapper))
-  const options = command.options.filter(([name]) => name !== '-q')
-  return { ...command, wrappers, options: [...options, [flag]], remote: [] }
+  return { ...command, wrappers, options: [...withoutQuiet(command).options, [flag]], remote: [] }
+}
+
+export function withoutQuiet(command: SshCommand): SshCommand {
+  return { ...command, options: command.options.filter(([flag]) => flag !== '-q') }
 }
 
 /** The limit that a `timeout` before ssh sets. */

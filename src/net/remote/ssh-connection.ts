@@ -3,6 +3,9 @@
  *
  * The master runs no remote command, and is a child of zkops. It ends with the command, or through the watchdog if zkops is
  * killed. A client that gets no session from it, because it has died or sshd's MaxSessions is reached, logs in by itself.
+ *
+ * If the user has a shared connection to the host, the commands borrow that one, and zkops never ends it. The master then
+ * starts only when the user's connection refuses a session.
  */
 import type { ChildProcess } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -15,18 +18,21 @@ import { closeAndWait } from '../../support/shutdown.ts'
 import { cleanUpAfterExit } from '../../support/watchdog.ts'
 import type { Invocation } from './command.ts'
 import { killGroup, spawnGroup } from './process-group.ts'
+import { borrowingClient, type Refusal, refusalIn } from './ssh-borrowing.ts'
 import { loginOf, type SshCommand, withSettings } from './ssh-command.ts'
-import { fastCiphers, settingOf, unsharedProxy } from './ssh-settings.ts'
+import { overridesOf } from './ssh-overrides.ts'
+import { fastCiphers, jumpProxy, settingOf } from './ssh-settings.ts'
 
 /**
  * - `open`: commands share the connection.
+ * - `borrowed`: commands use the user's connection.
  * - `failed`: the host cannot be reached or refuses the login, so another attempt would fail too.
  * - `unshared`: each command must log in.
  * - `foreign`: the program is not OpenSSH, or rejects the command, which therefore runs as it is written.
  * - `lost`: the connection was open, and has ended.
  * - `closed`: zkops has ended it.
  */
-export type ConnectionState = 'opening' | 'open' | 'failed' | 'unshared' | 'foreign' | 'lost' | 'closed'
+export type ConnectionState = 'opening' | 'open' | 'borrowed' | 'failed' | 'unshared' | 'foreign' | 'lost' | 'closed'
 
 /**
  * A directory that can contain the socket's directory. Its path has no character that ssh expands in a ControlPath, and
@@ -41,6 +47,8 @@ const ALIVE_SECONDS = 15
 const ALIVE_COUNT = 4
 const MAX_OUTPUT_CHARS = 64 << 10
 const DRAIN_MS = 100
+/** A connection of the user that is silent for this long has probably not survived a suspend or a change of network. */
+const PROBE_MS = 3000
 
 export class SshConnection {
   /** What the master has written to standard error since its start or its login. */
@@ -48,8 +56,17 @@ export class SshConnection {
   /** The exit code of the master. */
   exitCode: number | null = null
   readonly startedAt = performance.now()
+  /** When the user's connection last had no free session. */
+  fullAt = Number.NEGATIVE_INFINITY
+  /** These are called at such a time, so that idle sessions can end. */
+  readonly shortageListeners = new Set<() => void>()
+  /** The state of zkops's own login. */
   #state: ConnectionState = 'opening'
+  #overrides: readonly string[] = []
   #proxy: readonly string[] = []
+  #borrowedSocket: string | undefined
+  /** Ends the time in which the user's connection is enough. */
+  #startLogin: (() => void) | undefined
   #directory: TemporaryDirectory | undefined
   #process: ChildProcess | undefined
   readonly #ended: Promise<void>
@@ -69,21 +86,35 @@ export class SshConnection {
     if (this.#state === 'opening' && hasSocket) {
       this.#state = 'open'
       this.errors = ''
+      this.#borrowedSocket = undefined
     }
+    if (this.#borrowedSocket !== undefined && !this.#isClosed) return 'borrowed'
     return this.#state === 'open' && !hasSocket ? 'lost' : this.#state
   }
 
-  /**
-   * The invocation that uses this connection if it is open, and otherwise logs in. It never uses the user's own master.
-   */
+  /** The invocation that uses this connection if it is open or borrowed, and otherwise logs in. */
   client(command: SshCommand): Invocation {
-    const path = this.state === 'open' ? this.#socket : 'none'
-    return withSettings(command, ['ControlMaster=no', `ControlPath=${path}`, ...this.#proxy])
+    const { state } = this
+    if (state === 'borrowed') return borrowingClient(command, this.#borrowedSocket!, this.#overrides)
+    const sharing = ['ControlMaster=no', `ControlPath=${state === 'open' ? this.#socket : 'none'}`]
+    return withSettings(command, [...sharing, ...this.#overrides, ...this.#proxy])
   }
 
-  /** Also ends the sessions on the connection. */
+  /** Records that the user's connection has not run a command. */
+  noteRefusal(refusal: Refusal): void {
+    this.#startLogin?.()
+    if (refusal === 'gone') {
+      this.#borrowedSocket = undefined
+      return
+    }
+    this.fullAt = performance.now()
+    for (const listener of this.shortageListeners) listener()
+  }
+
+  /** Also ends the sessions on zkops's own connection. */
   async close(): Promise<void> {
     this.#state = 'closed'
+    this.#startLogin?.()
     const child = this.#process
     if (child !== undefined) {
       killGroup(child.pid, 'SIGTERM')
@@ -106,16 +137,45 @@ export class SshConnection {
     if (!this.#isClosed) this.#state = this.#state === 'opening' ? outcome : 'lost'
   }
 
-  /** Reads the effective configuration with `ssh -G`, and then runs the master with `ssh -N` until it exits. */
+  /** Reads the effective configuration with `ssh -G`, and then borrows the user's connection or logs in. */
   async #run(command: SshCommand): Promise<void> {
     const config = await this.#execute(withSettings(loginOf(command, '-G'), []), { isShortLived: true })
     if (settingOf(config, 'controlmaster') === undefined) return this.#settle('foreign')
-    const proxy = unsharedProxy(command, config)
+    this.#overrides = overridesOf(command, config, process.env)
+    const proxy = jumpProxy(command, config, this.#overrides)
     if (proxy !== undefined) this.#proxy = [`ProxyCommand=${proxy}`]
+
+    const userSocket = settingOf(config, 'controlpath')
+    const userMaster = userSocket === undefined ? 'absent' : await this.#probe(command, userSocket)
+    if (userMaster === 'responsive' && !this.#isClosed) {
+      this.#borrowedSocket = userSocket
+      await new Promise<void>((resume) => (this.#startLogin = resume))
+    }
+    await this.#runMaster(command, config)
+    // The user's connection may only be slow, and it is the last way in.
+    if (userMaster === 'silent' && this.#state === 'failed') this.#borrowedSocket = userSocket
+  }
+
+  /** `ssh -O check` would ask only the local process, so a command is run. A master that is full counts as responsive. */
+  async #probe(command: SshCommand, socket: string): Promise<'responsive' | 'silent' | 'absent'> {
+    if (this.#isClosed || !existsSync(socket)) return 'absent'
+    const timer = setTimeout(() => killGroup(this.#process?.pid, 'SIGKILL'), PROBE_MS).unref()
+    const client = borrowingClient({ ...command, remote: ['true'] }, socket, this.#overrides)
+    await this.#execute(client, { isShortLived: true })
+    clearTimeout(timer)
+    if (this.exitCode === null) return 'silent'
+    return refusalIn(this.errors) === 'gone' ? 'absent' : 'responsive'
+  }
+
+  /** Runs the master with `ssh -N` until it exits. */
+  async #runMaster(command: SshCommand, config: string): Promise<void> {
+    if (this.#isClosed) return
     this.#directory = await createSocketDirectory()
     if (this.#directory === undefined || this.#isClosed) return this.#settle('unshared')
     const sharing = ['ControlMaster=yes', `ControlPath=${this.#socket}`, 'ControlPersist=no', 'LogLevel=INFO']
-    const settings = [...sharing, ...keepAliveSettings(config), ...fastCiphers(config), ...this.#proxy]
+    // ssh rejects -N together with a session type.
+    const overrides = this.#overrides.filter((setting) => !setting.startsWith('SessionType='))
+    const settings = [...sharing, ...overrides, ...keepAliveSettings(config), ...fastCiphers(config), ...this.#proxy]
     await this.#execute(withSettings(loginOf(command, '-N'), settings), { isShortLived: false })
     // An error that names the socket, such as "permission denied", concerns the sharing and not the login.
     const isLoginFailure = LOGIN_FAILURE.test(this.errors) && !this.errors.includes(this.#socket)

@@ -48,7 +48,7 @@ function reuseOrOpenConnection(loginKey: string, command: SshCommand): SshConnec
 
 function isUsable({ state, startedAt }: SshConnection): boolean {
   if (state === 'unshared' || state === 'foreign') return performance.now() - startedAt < RETRY_MS
-  return state === 'opening' || state === 'open'
+  return state === 'opening' || state === 'open' || state === 'borrowed'
 }
 
 function adjustUserCount(connection: SshConnection, change: number): void {

@@ -10,14 +10,17 @@ import type { SshCommand } from './ssh-command.ts'
 const JUMP_HOST = /^(?:ssh:\/\/)?(?:(.*)@)?\[?(.*?)\]?(?::(\d+))?$/
 
 /**
- * A jump host is reached by another ssh, which gets no options from the first, and would use or become the user's shared
- * connection. Returns a ProxyCommand that does neither.
+ * A jump host is reached by another ssh, which gets no options from the first. It may use the user's shared connection,
+ * but must not become one, because zkops ends it. Returns a ProxyCommand that ensures this, and passes on the BatchMode
+ * of `overrides`.
  */
-export function unsharedProxy(command: SshCommand, config: string): string | undefined {
+export function jumpProxy(command: SshCommand, config: string, overrides: readonly string[]): string | undefined {
+  const settings = ['ControlMaster=no', ...overrides.filter((setting) => setting.startsWith('BatchMode='))]
+  const options = settings.flatMap((setting) => ['-o', setting])
   const jumps = settingOf(config, 'proxyjump')
-  if (jumps !== undefined) return jumpCommand(command, jumps.split(','))
+  if (jumps !== undefined) return jumpCommand(command, options, jumps.split(','))
   const [, start, rest] = /^((?:\S*\/)?ssh) (.*)$/.exec(settingOf(config, 'proxycommand') ?? '') ?? []
-  return start === undefined ? undefined : `${start} -o ControlPath=none ${rest}`
+  return start === undefined ? undefined : [start, ...options, rest].join(' ')
 }
 
 /**
@@ -35,14 +38,14 @@ export const settingOf = (config: string, name: string): string | undefined =>
   new RegExp(`^${name} (?!none$)(.*)$`, 'm').exec(config)?.[1]
 
 /** The command that ssh itself derives from ProxyJump. Each ssh expands the percent signs once. */
-function jumpCommand(command: SshCommand, jumps: readonly string[]): string {
+function jumpCommand(command: SshCommand, options: readonly string[], jumps: readonly string[]): string {
   const [, user, host, port] = JUMP_HOST.exec(jumps.at(-1)!)!
   const earlierJumps = jumps.slice(0, -1)
   const configOption = command.options.findLast(([flag]) => flag === '-F') ?? []
-  const words = [command.ssh, '-o', 'ControlPath=none', ...configOption]
+  const words = [command.ssh, ...options, ...configOption]
   if (user !== undefined) words.push('-l', user)
   if (port !== undefined) words.push('-p', port)
-  if (earlierJumps.length > 0) words.push('-o', `ProxyCommand=${jumpCommand(command, earlierJumps)}`)
+  if (earlierJumps.length > 0) words.push('-o', `ProxyCommand=${jumpCommand(command, options, earlierJumps)}`)
 
   const literal = (word: string): string => quoted(word).replaceAll('%', '%%')
   return `${words.map(literal).join(' ')} -W '[%h]:%p' -- ${literal(host!)}`

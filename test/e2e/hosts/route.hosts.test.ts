@@ -37,6 +37,36 @@ describeOnHosts('under a limit on the rate of ssh connections', () => {
   })
 })
 
+describeInFull("with a login that works only through the user's shared connections", () => {
+  const SSH_CONFIG = [
+    'ControlPath ~/.ssh/%C',
+    'RemoteCommand tmux attach',
+    'RequestTTY force',
+    'PermitLocalCommand yes',
+    'LocalCommand echo connected',
+    'LocalForward 12181 localhost:2181',
+    'ExitOnForwardFailure yes',
+  ]
+
+  test('the address, the saved inventory and the relay work with two sessions for each host', LIMIT, async () => {
+    await using ensemble = await deployEnsemble({ inventory: { via: 'exec', timeout: '30s' } })
+    const { ids, host, operator, starts } = ensemble
+    const { type } = operatorShell(operator)
+    for (const id of ids) {
+      await host(id).must("echo 'MaxSessions 2' >>/etc/ssh/sshd_config && systemctl restart ssh")
+      await type(`ssh -o ConnectionAttempts=9 -o 'ControlPath ~/.ssh/%C' -MNf zk${id} </dev/null >/dev/null 2>&1`)
+    }
+    await operator.write('.ssh/config', `${SSH_CONFIG.join('\n')}\n`, 'admin')
+    await type('rm .ssh/id_ed25519')
+
+    await type('zkops create /app v -y && zkops restart 2 -y && rm zkops.yaml')
+    expect(await type('zkops get /app -c ssh://zk1 --sudo')).toContain('v')
+    await type('zkops init ssh://zk1 --sudo -y && zkops logs')
+    expect(await starts(2)).toBe(2)
+    for (const id of ids) await type(`ssh -O check zk${id}`)
+  })
+})
+
 describeInFull('a restore is refused before the stop', () => {
   test(
     'if the old files do not fit, if exec carries no files, and while a container holds the lease',

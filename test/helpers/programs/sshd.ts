@@ -15,7 +15,11 @@ export interface Sshd extends AsyncDisposable {
 }
 
 /** Starts a real sshd on a loopback port, for this user alone. Logins get `path` as their PATH, and print banners, which break scp. */
-export async function startSshd(directory: string, path: string, { hasBanners = true } = {}): Promise<Sshd> {
+export async function startSshd(
+  directory: string,
+  path: string,
+  { hasBanners = true, settings = [] as readonly string[] } = {},
+): Promise<Sshd> {
   const file = (name: string) => join(directory, name)
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   // As root, sshd needs its privilege separation directory, which the package creates only when the service starts.
@@ -29,6 +33,7 @@ export async function startSshd(directory: string, path: string, { hasBanners = 
     'ForceCommand printf "Welcome\\n7"; sh -c "$SSH_ORIGINAL_COMMAND"; status=$?; echo Goodbye; exit $status',
   ]
   const server = [
+    ...settings,
     ...(hasBanners ? banners : ['Subsystem sftp internal-sftp']),
     ...[`ListenAddress 127.0.0.1:${port}`, `HostKey ${file('host')}`, `AuthorizedKeysFile ${file('user.pub')}`],
     ...[

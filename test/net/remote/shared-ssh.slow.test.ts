@@ -103,7 +103,7 @@ test('concurrent and later commands log in once, whatever exec says about sharin
   expect([host.processes(), readdirSync(host.temporary), host.userSockets()]).toEqual([[], [], []])
 })
 
-test('jump hosts get one login each, and no shared connection of the user', async () => {
+test('jump hosts get one login each, and leave no shared connection', async () => {
   await using host = await startHost()
   const forms = [
     [`${host.ssh} -J first,second {host}`, 3],
@@ -142,6 +142,14 @@ test('a connection is replaced after a reset, a cut link and the removal of its 
   await expect.poll(() => host.processes().length, WAIT).toBe(1)
 })
 
+test("the user's connection is not used if its link is dead", async () => {
+  await using host = await startHost()
+  await once(spawn('sh', ['-c', `${host.ssh} member true`], { stdio: 'ignore' }), 'exit')
+  host.cut()
+  expect([await echo(host.exec), await echo(host.exec), host.logins()]).toEqual(['ok', 'ok', 2])
+  expect(spawnSync('sh', ['-c', `${host.ssh} -O exit member`]).status).toBe(0)
+})
+
 test('a failed login is attempted once, and reported in the words of ssh', async () => {
   await using host = await startHost()
   const exec = `${host.ssh} -q -o UserKnownHostsFile=/dev/null {host}`
@@ -168,11 +176,16 @@ test('a script or another program with the name of ssh gets the arguments as the
   for (const ssh of [script, binary]) expect(await echo(`${ssh} -S x {host}`, 'true')).toBe('-S x member true\n')
 })
 
-for (const ending of ['SIGINT', 'SIGKILL'] as const) {
-  test(`after ${ending}, nothing of zkops remains, and the user's connection was neither used nor ended`, async () => {
+for (const [ending, name] of [
+  ['SIGINT', 'other'],
+  ['SIGKILL', 'other'],
+  ['SIGKILL', 'localhost'],
+] as const) {
+  const isBorrowed = name === 'localhost'
+  test(`after ${ending}, nothing of zkops remains, and the user's connection to ${name} goes on`, async () => {
     await using host = await startHost()
-    const control = (command: string) => spawnSync('sh', ['-c', `${host.ssh} -O ${command} localhost`]).status
-    await once(spawn('sh', ['-c', `${host.ssh} localhost true`], { stdio: 'ignore' }), 'exit')
+    const control = (command: string) => spawnSync('sh', ['-c', `${host.ssh} -O ${command} ${name}`]).status
+    await once(spawn('sh', ['-c', `${host.ssh} ${name} true`], { stdio: 'ignore' }), 'exit')
     const words = fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' })
     await using member = await fakeMember({ kind: 'words', words })
     const servers = [{ id: 1, host: 'localhost', ports: { client: member.port, admin: null } }]
@@ -184,7 +197,7 @@ for (const ending of ['SIGINT', 'SIGKILL'] as const) {
       env,
     })
     await once(top.stdout, 'data')
-    expect([host.logins(), readdirSync(host.temporary).length]).toEqual([2, 1])
+    expect([host.logins(), readdirSync(host.temporary).length]).toEqual(isBorrowed ? [1, 0] : [2, 1])
 
     top.kill(ending)
     await expect.poll(() => [host.processes(), readdirSync(host.temporary)], WAIT).toEqual([[], []])

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { splitWords } from '../../../src/net/remote/command.ts'
 import { loginOf, parseSsh, timeLimitMs, withSettings } from '../../../src/net/remote/ssh-command.ts'
-import { fastCiphers, unsharedProxy } from '../../../src/net/remote/ssh-settings.ts'
+import { overridesOf } from '../../../src/net/remote/ssh-overrides.ts'
+import { fastCiphers, jumpProxy } from '../../../src/net/remote/ssh-settings.ts'
 
 function parse(line: string) {
   const [program, ...args] = splitWords(line)
@@ -13,7 +14,7 @@ const lineOf = ({ program, args }: ReturnType<typeof withSettings>): string => [
 test.each([
   ['ssh zk1 ls -l', 'ssh -o A=b -- zk1 ls -l'],
   ['/bin/ssh -Tp22 -l ssh zk1 -i key -- ls', '/bin/ssh -o A=b -T -p 22 -l ssh -i key -- zk1 ls'],
-  ['ssh -MnS /tmp/s -- zk1 -x', 'ssh -o A=b -n -- zk1 -x'],
+  ['ssh -MnS /tmp/s -- zk1 -x', 'ssh -o A=b -n -o ControlPath="/tmp/s" -- zk1 -x'],
   ['sshpass -f ssh ssh zk1 ls', 'sshpass -f ssh ssh -o A=b -- zk1 ls'],
   [
     'env -u X A=1 timeout -k 1 5m sshpass -e ssh zk1 ls',
@@ -45,12 +46,23 @@ test('a timeout limits the wait for the login, but not the connection', () => {
 })
 
 test.each([
-  ['proxyjump a@b@[::1]:2222', "ssh -o ControlPath=none -l a@b -p 2222 -W '[%h]:%p' -- ::1"],
-  ['proxycommand /bin/ssh -W %h:%p jump', '/bin/ssh -o ControlPath=none -W %h:%p jump'],
+  ['proxyjump a@b@[::1]:2222', "ssh -o ControlMaster=no -o BatchMode=yes -l a@b -p 2222 -W '[%h]:%p' -- ::1"],
+  ['proxycommand /bin/ssh -W %h:%p jump', '/bin/ssh -o ControlMaster=no -o BatchMode=yes -W %h:%p jump'],
   ['proxycommand nc %h %p', undefined],
   ['proxyjump none', undefined],
 ])('the proxy for "%s"', (setting, expected) => {
-  expect(unsharedProxy(parse('ssh zk1 ls')!, `user root\n${setting}\n`)).toBe(expected)
+  expect(jumpProxy(parse('ssh zk1 ls')!, `user root\n${setting}\n`, ['RequestTTY=no', 'BatchMode=yes'])).toBe(expected)
+})
+
+test.each([
+  ['ssh zk1 ls', {}, 'ClearAllForwardings=yes RemoteCommand=none BatchMode=yes'],
+  ['ssh -R 3128:proxy:3128 -oBatchMode=no zk1 ls', {}, 'RemoteCommand=none'],
+  ['sshpass -e ssh zk1 ls', {}, 'ClearAllForwardings=yes RemoteCommand=none'],
+  ['ssh zk1 ls', { DISPLAY: ':0', SSH_ASKPASS: 'ask' }, 'ClearAllForwardings=yes RemoteCommand=none'],
+  ['ssh zk1 ls', { SSH_ASKPASS: 'ask' }, 'ClearAllForwardings=yes RemoteCommand=none BatchMode=yes'],
+])('%s with %j overrides only settings that ssh knows and exec does not need', (line, environment, expected) => {
+  const config = 'batchmode no\nclearallforwardings no\nremotecommand tmux\n'
+  expect(overridesOf(parse(line)!, config, environment).join(' ')).toBe(expected)
 })
 
 test.each([
