@@ -285,7 +285,7 @@ describe('rows', () => {
     writeOldFile(input, log([]))
     for (let i = 1; i <= count; i++)
       writeFileSync(input, log([create(BigInt(i), `/n${i}`, value)]).subarray(16), { flag: 'a' })
-    expect(await peakMemoryMiB('log', 'dump', input, '--format', 'parquet', '--output', output)).toBeLessThan(200)
+    expect(await peakMemoryMiB(0, 'log', 'dump', input, '--format', 'parquet', '--output', output)).toBeLessThan(200)
     expect(await column(`SELECT sum(octet_length(data)) FROM '${output}'`)).toEqual([BigInt(count * value.length)])
     for (const file of [input, output]) rmSync(file)
   })

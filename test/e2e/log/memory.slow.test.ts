@@ -7,7 +7,7 @@ import { peakMemoryMiB } from '../../helpers/cli/peak-memory.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-memory-'))
 const small = join(folder, 'log.1')
-const large = join(folder, 'log.2')
+const large = join(mkdtempSync(join(folder, 'large-')), 'log.1')
 beforeAll(() => {
   generateLog(small, 12e6)
   generateLog(large, 72e6)
@@ -23,8 +23,8 @@ test.each([
   ['salvage --dry-run', ['salvage', '--output', join(folder, 'new'), '--dry-run']],
   ['chop', ['chop', '--to-zxid', '0x100', '--output', join(folder, 'new'), '--dry-run']],
 ])('%s needs no more memory for a larger log', async (_name, args) => {
-  const little = await peakMemoryMiB('log', ...args, small)
-  const much = await peakMemoryMiB('log', ...args, large)
+  const little = await peakMemoryMiB(0, 'log', ...args, small)
+  const much = await peakMemoryMiB(0, 'log', ...args, large)
   expect(much).toBeLessThan(80)
   expect(much).toBeLessThan(little * 1.15)
 })

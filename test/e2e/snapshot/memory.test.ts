@@ -85,8 +85,8 @@ test('snapshot du needs no more memory for a root with very many children', asyn
   // Node's own memory differs between its releases, so the peak is compared with that for an empty tree.
   const empty = join(folder, 'empty')
   writeFileSync(empty, snapshot(BASE))
-  const base = await peakMemoryMiB('snapshot', 'du', empty)
-  expect((await peakMemoryMiB('snapshot', 'du', file)) - base).toBeLessThan(25)
+  const base = await peakMemoryMiB(0, 'snapshot', 'du', empty)
+  expect((await peakMemoryMiB(0, 'snapshot', 'du', file)) - base).toBeLessThan(25)
 })
 
 test.each([['verify'], ['salvage']])(
@@ -100,8 +100,9 @@ test.each([['verify'], ['salvage']])(
     bytes.writeInt32BE(60 << 20, bytes.indexOf('/app/n77') + '/app/n77'.length)
     writeFileSync(damaged, bytes)
     const flags = name === 'salvage' ? ['--output', join(folder, 'salvaged'), '--execute'] : []
+    const [exitCode, most] = name === 'verify' ? [1, 80] : [0, 90]
     // not the 60 MiB that the length claims
-    expect(await peakMemoryMiB('snapshot', name, damaged, ...flags)).toBeLessThan(name === 'verify' ? 80 : 90)
+    expect(await peakMemoryMiB(exitCode, 'snapshot', name, damaged, ...flags)).toBeLessThan(most)
   },
 )
 
@@ -125,8 +126,10 @@ describe.each(COMPRESSIONS.filter(([end]) => FULL || end === '.gz'))('compressed
     ['convert', ['--prune', '/app/n1', '--output', 'pruned', '--dry-run']],
   ])('snapshot %s needs no more memory for more znodes', { tags: ['slow'] }, async (name, more) => {
     const flags = more.map((flag) => (flag === 'tree.ncdu' ? join(folder, flag) : flag))
-    const little = await peakMemoryMiB('snapshot', name, small, ...flags)
-    const much = await peakMemoryMiB('snapshot', name, large, ...flags)
+    // lint reports the open ACL of these znodes.
+    const exitCode = name === 'lint' ? 1 : 0
+    const little = await peakMemoryMiB(exitCode, 'snapshot', name, small, ...flags)
+    const much = await peakMemoryMiB(exitCode, 'snapshot', name, large, ...flags)
     expect(much).toBeLessThan(80)
     expect(much).toBeLessThan(little * 1.2)
   })
@@ -157,7 +160,7 @@ describe('a file with an extreme compression ratio', () => {
       const bomb = join(folder, `snapshot.2${end}`)
       writeFileSync(bomb, Buffer.concat([first, ...Array.from({ length: TIMES }, () => rest)]))
       expect((await zkops(['snapshot', 'verify', bomb])).exitCode).toBe(1)
-      expect(await peakMemoryMiB('snapshot', 'verify', bomb)).toBeLessThan(most)
+      expect(await peakMemoryMiB(1, 'snapshot', 'verify', bomb)).toBeLessThan(most)
     }
   })
 })
