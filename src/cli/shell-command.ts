@@ -2,7 +2,6 @@ import { printable } from '../render/common/style.ts'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import { untilAborted } from '../support/on-abort.ts'
 import type { LineSyntax } from '../support/shell-words.ts'
-import { Resolver } from '../target/resolver.ts'
 import { StreamCommand } from './base-command.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
 import { inputLines, isInteractive, type LineReader } from './terminal/read-lines.ts'
@@ -38,11 +37,6 @@ export abstract class ShellCommand extends StreamCommand {
     if (!isInteractive() || this.runningLine === undefined || this.runningLine.signal.aborted) return false
     this.runningLine.abort(interrupted())
     return true
-  }
-
-  /** For a line that selects the target again, such as "connect". */
-  protected newResolver(): Resolver {
-    return new Resolver()
   }
 
   /** Runs lines until the input ends or the user exits. A piped script exits with the code of its first failed line. */

@@ -1,6 +1,7 @@
 import { ChangeCommand } from '../cli/change-command.ts'
 import { LIVE, liveContext, liveOptions } from '../cli/flags/live.ts'
 import { SECRETS } from '../cli/flags/value.ts'
+import { type EnteredLogin, LoginResolver } from '../cli/login-resolver.ts'
 import { ShellCommand } from '../cli/shell-command.ts'
 import { isInteractive } from '../cli/terminal/read-lines.ts'
 import { SHELL_HELP, SHELL_VERBS, shellLine } from '../cli/words/shell-line.ts'
@@ -54,10 +55,10 @@ export default class Shell extends ShellCommand {
   }
 
   /** If this fails, the shell keeps its session. */
-  private async connect(argv: readonly string[]): Promise<void> {
+  private async connect(argv: readonly string[], login?: EnteredLogin): Promise<void> {
     const { flags } = await this.parse(Shell, [...argv])
     const previousSession = this.session
-    const targets = this.newResolver()
+    const targets = new LoginResolver(login)
     this.session = await openShellSession(await targets.live(liveOptions(flags)), liveContext(this.signal))
     this.targets = targets
     this.targetName = targets.shown!.name
@@ -65,8 +66,8 @@ export default class Shell extends ShellCommand {
     await previousSession?.close()
   }
 
-  private reconnect(isReplaced: (flag: string) => boolean, ...flags: readonly string[]): Promise<void> {
-    return this.connect([...wordsOf(this.inheritedFlags.filter(({ flag = '' }) => !isReplaced(flag))), ...flags])
+  private flagsWithout(isDropped: (flag: string) => boolean): string[] {
+    return wordsOf(this.inheritedFlags.filter(({ flag = '' }) => !isDropped(flag)))
   }
 
   private async evaluate(words: readonly string[], signal: AbortSignal): Promise<void> {
@@ -79,7 +80,7 @@ export default class Shell extends ShellCommand {
     }
     if (verb === 'addauth') return this.logIn(firstArg, secondArg)
     if (verb === 'connect' && firstArg !== undefined) {
-      await this.reconnect(belongsToOldTarget, `--connect=${firstArg}`)
+      await this.connect([...this.flagsWithout(belongsToOldTarget), `--connect=${firstArg}`])
       return this.position.cd('/')
     }
     const line = await shellLine(words, { cwd: this.position.path(), flags: this.inheritedFlags }, this.program)
@@ -88,12 +89,11 @@ export default class Shell extends ShellCommand {
   }
 
   private async logIn(scheme: string | undefined, credentials = ''): Promise<void> {
-    const [, user, password] = /^([^:]+)(?::(.*))?$/s.exec(credentials) ?? []
+    const [, user, typedPassword] = /^([^:]+)(?::(.*))?$/s.exec(credentials) ?? []
     if (user === undefined) throw new ZkopsError('usage', 'expected "addauth digest USER[:PASSWORD]"')
-    // A watch opens a session of its own, and reads the password from the environment.
-    process.env.ZKOPS_PASSWORD =
-      password ?? (await liveContext(this.signal).prompt(`Password for ${printable(user)}: `))
-    await this.reconnect(isLoginFlag, `--auth-user=${user}`, `--auth-scheme=${scheme}`)
+    const password = typedPassword ?? (await liveContext(this.signal).prompt(`Password for ${printable(user)}: `))
+    const argv = [...this.flagsWithout(isLoginFlag), `--auth-user=${user}`, `--auth-scheme=${scheme}`]
+    await this.connect(argv, { user, password })
   }
 }
 

@@ -30,6 +30,7 @@ export const LIMITS = {
   undoManifest: { subject: 'an undo manifest', bytes: 64 * MIB },
   znodeValue: { subject: 'a znode value', bytes: 64 * MIB },
   znodeLine: { subject: 'a line of a znode export', bytes: 128 * MIB },
+  shellLine: { subject: 'a line of a shell', bytes: 4 * MIB },
   state: { subject: 'a state file', bytes: 16 * MIB },
   password: { subject: 'a password file', bytes: 64 * KIB, code: 'input.unreadable' },
   certificate: { subject: 'a PEM file or key store', bytes: 4 * MIB },

@@ -34,21 +34,33 @@ function unquoted(part: string): string {
 export interface LineSyntax {
   /** `isUnbalanced` says that a quote has no end. */
   split(line: string): ShellWords & { readonly isUnbalanced?: boolean }
-  escape(path: string): string
+  /** The word in which the line ends, as it was typed and as it is meant. Both are empty after a space. */
+  lastWord(line: string): readonly [typed: string, word: string]
+  /** Writes the paths that complete a word alike, so that they keep their common start. */
+  escape(paths: readonly string[]): string[]
 }
 
-export const POSIX_SYNTAX: LineSyntax = { split: shellWords, escape: (path) => path.replace(/[\s\\'"]/g, '\\$&') }
-
-/** Has one group for each form of a word: in double quotes, in single quotes, and without quotes. */
-const ZKCLI_WORD = /"((?:\\"|[^"])*)"(?= |\t|$)|'([^']*)'(?= |\t|$)|((?:\\ |[^ \t])+)/g
-
-function zkCliWord([, doubleQuoted, singleQuoted, bareWord]: RegExpMatchArray): string {
-  if (doubleQuoted !== undefined) return doubleQuoted.replaceAll('\\"', '"')
-  if (singleQuoted !== undefined) return singleQuoted
-  return bareWord!.replaceAll('\\ ', ' ')
+export const POSIX_SYNTAX: LineSyntax = {
+  split: shellWords,
+  lastWord(line) {
+    const { words, open } = shellWords(line)
+    return [/(?:\\.|[^\s\\])*$/s.exec(line)![0], open ? words.at(-1)! : '']
+  },
+  escape: (paths) => paths.map((path) => path.replace(/[\s\\'"]/g, '\\$&')),
 }
 
-/** As in zkCli.sh, quotes count only around a whole word, so that JSON keeps its own. A backslash can escape a space. */
+/**
+ * Has one group for each form of a word: in double quotes, in single quotes, and without quotes. A loop over an
+ * alternative would need stack for each character.
+ */
+const ZKCLI_WORD = /"((?:[^"]*\\")*[^"]*)"(?= |\t|$)|'([^']*)'(?= |\t|$)|([^ \t]+)/g
+
+const zkCliWord = ([, doubleQuoted, singleQuoted, bareWord]: RegExpMatchArray): string =>
+  doubleQuoted?.replaceAll('\\"', '"') ?? singleQuoted ?? bareWord!
+
+const lacksClosingQuote = ([, , , bareWord = '']: RegExpMatchArray): boolean => /^['"]/.test(bareWord)
+
+/** As in zkCli.sh, quotes count only around a whole word, so that JSON keeps its own, and a backslash is plain text. */
 export const ZKCLI_SYNTAX: LineSyntax = {
   split(line) {
     const matches = [...line.matchAll(ZKCLI_WORD)]
@@ -56,10 +68,23 @@ export const ZKCLI_SYNTAX: LineSyntax = {
     return {
       words: matches.map(zkCliWord),
       open: lastMatch !== undefined && lastMatch.index + lastMatch[0].length === line.length,
-      isUnbalanced: matches.some(([, , , bareWord = '']) => /^['"]/.test(bareWord)),
+      isUnbalanced: matches.some(lacksClosingQuote),
     }
   },
-  escape: (path) => path.replaceAll(' ', '\\ '),
+  lastWord(line) {
+    const matches = [...line.matchAll(ZKCLI_WORD)]
+    const unfinished = matches.find(lacksClosingQuote)
+    if (unfinished !== undefined) {
+      // The user has not closed the quote yet, or has typed on after a completed parent.
+      const typed = line.slice(unfinished.index)
+      return [typed, typed.replaceAll(typed[0]!, '')]
+    }
+    return ZKCLI_SYNTAX.split(line).open ? [matches.at(-1)![0], zkCliWord(matches.at(-1)!)] : ['', '']
+  },
+  escape(paths) {
+    const needsQuotes = paths.some((path) => /^['"]|[ \t]/.test(path))
+    return paths.map((path) => (needsQuotes ? `"${path.replaceAll('"', '\\"')}"` : path))
+  },
 }
 
 /** Matches a word that needs no quoting. */

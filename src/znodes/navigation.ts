@@ -16,9 +16,6 @@ export interface Navigation extends Pick<LineSyntax, 'split'> {
   complete(line: string): Promise<Completions>
 }
 
-/** The last word of a line as it was typed, in which a backslash escapes any character. */
-const LAST_WORD = /(?:\\.|[^\s\\])*$/s
-
 const MAX_CANDIDATES = 200
 /** Marking a parent with a slash takes one request for each name. */
 const MAX_MARKED = 20
@@ -37,10 +34,10 @@ export function navigation(source: () => TreeSource, commands: readonly string[]
     },
     async complete(line) {
       const { words, open: endsInWord } = syntax.split(line)
-      const typedWord = LAST_WORD.exec(line)![0]
+      const [typedWord, word] = syntax.lastWord(line)
       const isCommand = words.length === 0 || (words.length === 1 && endsInWord)
       if (isCommand) return [commands.filter((name) => name.startsWith(typedWord)).map((name) => `${name} `), typedWord]
-      return [await pathCandidates(source(), cwd, endsInWord ? words.at(-1)! : '', syntax), typedWord]
+      return [await pathCandidates(source(), cwd, word, syntax), typedWord]
     },
   }
 }
@@ -57,8 +54,9 @@ async function pathCandidates(source: TreeSource, cwd: string, word: string, syn
   )
   // The last name stays, so that the terminal inserts only what all names have in common.
   if (names.length > MAX_CANDIDATES) names.splice(MAX_CANDIDATES - 1, names.length - MAX_CANDIDATES)
-  const escaped = (name: string): string => syntax.escape(parentPrefix + name)
-  if (names.length > MAX_MARKED) return names.map(escaped)
+  if (names.length > MAX_MARKED) return syntax.escape(names.map((name) => parentPrefix + name))
   const znodes = await Promise.all(names.map((name) => source.stat(childPath(parent, name))))
-  return znodes.map((znode, i) => escaped(names[i]!) + (!isAbsent(znode) && znode.children > 0 ? '/' : ' '))
+  const isParent = znodes.map((znode) => !isAbsent(znode) && znode.children > 0)
+  const paths = syntax.escape(names.map((name, i) => `${parentPrefix}${name}${isParent[i] ? '/' : ''}`))
+  return paths.map((path, i) => (isParent[i] ? path : `${path} `))
 }

@@ -1,12 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { FIRST_SCREEN } from '../../src/cli/first-screen.ts'
+import { boundedLines } from '../../src/cli/terminal/read-lines.ts'
 import { shellLine } from '../../src/cli/words/shell-line.ts'
 import { translate } from '../../src/cli/words/translate.ts'
 import { complete } from '../../src/operations/meta/complete/complete.ts'
 import { ZkopsError } from '../../src/support/errors.ts'
+import { LIMITS } from '../../src/support/limits.ts'
 import { shellWords, ZKCLI_SYNTAX } from '../../src/support/shell-words.ts'
 import { findCommand, resolveMeaning } from '../../src/support/words/find-command.ts'
 import { entriesOf, FLAGS, WORDS } from '../../src/support/words/table.ts'
@@ -41,6 +44,11 @@ test.each([
   ['znode getacl /a', 'znode stat /a'],
   ['znode delete -v 3 /a -y', 'znode rm --if-version 3 /a --execute'],
   ['znode deleteall /a', 'znode rm /a --recursive'],
+  ['set /a v 3', 'znode set /a v --if-version=3'],
+  ['set /a 3', 'znode set /a 3'],
+  ['set /a v -1', 'znode set /a v'],
+  ['delete /a 0', 'znode rm /a --if-version=0'],
+  ['deleteall /a 0', 'znode rm /a 0 --recursive'],
   ['rm -rf /a', 'znode rm --recursive /a'],
   ['rm /a --yes=false', 'znode rm /a --yes=false'],
   ['create -c /a -c zk1', 'znode create --container /a -c zk1'],
@@ -165,6 +173,8 @@ describe('a line of the shell', () => {
     ['stat ..', 'znode stat / -c zk1'],
     ['set -v 1 mode on', 'znode set --if-version 1 /app/mode on -c zk1 --execute'],
     ['create -c box', 'znode create --container /app/box -c zk1 --execute'],
+    ['set mode - 2', 'znode set /app/mode --if-version=2 --data=- -c zk1 --execute'],
+    ['create mode --data -', 'znode create /app/mode --data - -c zk1 --execute'],
     ['deleteall', 'znode rm --recursive -c zk1 --execute'],
     ['cp a file:a', 'znode cp /app/a file:a -c zk1 --execute'],
     ['zkops znode undo ID --connect zk2', 'znode undo ID --connect zk2 --execute'],
@@ -173,18 +183,42 @@ describe('a line of the shell', () => {
   })
 
   test('keeps the quotes and backslashes inside a value, as zkCli.sh does', () => {
-    expect(ZKCLI_SYNTAX.split(String.raw`set a\ b {"k":"\n"} '{"a": 1}' ""`).words).toEqual([
+    expect(ZKCLI_SYNTAX.split(String.raw`set C:\dir\ "C:\a b\" {"k":"\n"} '{"a": 1}' ""`).words).toEqual([
       'set',
-      'a b',
+      'C:\\dir\\',
+      'C:\\a b\\',
       String.raw`{"k":"\n"}`,
       '{"a": 1}',
       '',
     ])
     expect(ZKCLI_SYNTAX.split('get "a b').isUnbalanced).toBe(true)
     const property = fc.property(fc.string(), (name) => {
-      expect(ZKCLI_SYNTAX.split(ZKCLI_SYNTAX.escape(`/${name}`)).words).toEqual([`/${name}`])
+      const [typed] = ZKCLI_SYNTAX.escape([`/${name}`])
+      expect(ZKCLI_SYNTAX.split(typed).words).toEqual([`/${name}`])
+      expect(ZKCLI_SYNTAX.lastWord(`get ${typed}`)).toEqual([typed, `/${name}`])
     })
     fc.assert(property, { seed: 1 })
+  })
+
+  test.each([
+    ['get ', '', ''],
+    ['get "/a b', '"/a b', '/a b'],
+    ['get "/a b/"c', '"/a b/"c', '/a b/c'],
+  ])('completes the end of %j', (line, typed, word) => expect(ZKCLI_SYNTAX.lastWord(line)).toEqual([typed, word]))
+
+  test('may be as long as its limit, and no longer', { tags: ['slow'] }, async () => {
+    const { bytes } = LIMITS.shellLine
+    const values = ['x'.repeat(bytes), `"${'x '.repeat(bytes / 2)}"`, `"${'\\"'.repeat(bytes / 2)}"`]
+    expect(values.map((value) => ZKCLI_SYNTAX.split(value).words.length)).toEqual([1, 1, 1])
+
+    const lengths = []
+    const read = async () => {
+      for await (const line of boundedLines(Readable.from(['a\r\nb', 'c\n', values[0], '\n', values[0], 'x']))) {
+        lengths.push(line.length)
+      }
+    }
+    await expect(read()).rejects.toMatchObject({ code: 'input.too-long' })
+    expect(lengths).toEqual([1, 0, 2, bytes])
   })
 
   test('a command to run outside the shell selects the same ensemble', async () => {
@@ -194,7 +228,7 @@ describe('a line of the shell', () => {
     })
   })
 
-  test.each(['restart', 'shell', 'set mode -'])('%s is a usage error', async (line) => {
+  test.each(['restart', 'shell', 'set mode --file -', 'import -'])('%s is a usage error', async (line) => {
     await expect(inShell(line)).rejects.toMatchObject({ code: 'usage' })
   })
 })

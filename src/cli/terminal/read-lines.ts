@@ -1,4 +1,6 @@
 import { createInterface } from 'node:readline'
+import { addAbortSignal } from 'node:stream'
+import { LIMITS, tooLarge } from '../../support/limits.ts'
 
 export interface LineReader {
   prompt(): string
@@ -13,15 +15,19 @@ export interface LineReader {
 export const isInteractive = (): boolean => process.stdin.isTTY === true && process.stdout.isTTY === true
 
 /** The lines of standard input, with editing, history and completion on a terminal. Ctrl-C discards a line. */
-export async function* inputLines(reader: LineReader, signal: AbortSignal): AsyncGenerator<string> {
-  if (!isInteractive()) {
-    try {
-      return yield* createInterface({ input: process.stdin, terminal: false, signal })
-    } finally {
-      process.stdin.destroy()
-    }
-  }
+export function inputLines(reader: LineReader, signal: AbortSignal): AsyncGenerator<string> {
+  return isInteractive() ? typedLines(reader, signal) : pipedLines(signal)
+}
 
+async function* pipedLines(signal: AbortSignal): AsyncGenerator<string> {
+  try {
+    yield* boundedLines(addAbortSignal(signal, process.stdin).setEncoding('utf8'))
+  } catch (error) {
+    if (!signal.aborted) throw error
+  }
+}
+
+async function* typedLines(reader: LineReader, signal: AbortSignal): AsyncGenerator<string> {
   let partialLine: string | undefined = ''
   while (partialLine !== undefined && !signal.aborted) {
     const input: TypedInput = await prompt(reader, partialLine, signal)
@@ -33,6 +39,25 @@ export async function* inputLines(reader: LineReader, signal: AbortSignal): Asyn
       break
     }
   }
+}
+
+/** Splits text at each CR and LF, so CRLF adds an empty line. Throws `input.too-long`, after the lines before it. */
+export async function* boundedLines(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+  let line = ''
+  let bytes = 0
+  for await (const chunk of chunks) {
+    for (const [i, piece] of chunk.split(/[\r\n]/).entries()) {
+      if (i > 0) {
+        yield line
+        line = ''
+        bytes = 0
+      }
+      line += piece
+      bytes += Buffer.byteLength(piece)
+      if (bytes > LIMITS.shellLine.bytes) throw tooLarge('-', LIMITS.shellLine)
+    }
+  }
+  if (line !== '') yield line
 }
 
 interface TypedInput {

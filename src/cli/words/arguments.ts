@@ -24,6 +24,7 @@ const LOG_FILE = /(^|\/)log\.[\da-f]+$/
 /** The host needs a letter or a dot, so that a server id is not mistaken for one. */
 const HOST_AND_PORT = /^[\w.-]*[a-z.][\w.-]*:\d{4,5}$/i
 const VALUE_FLAG = /^(-e|--(data|file|null|edit))$/
+const VERSION_POSITIONS: Readonly<Record<string, number>> = { 'znode:set': 2, 'znode:rm': 1 }
 const ACL = /^\w+:.*:[cdrwa]+$/
 
 /** The command that reads the file in the first argument, if there is one. */
@@ -71,7 +72,17 @@ export function withKnownArguments(line: Line): Line {
       return { id, implied: [`--member=${wordsOf(args).join(',')}`], tokens: flagTokens }
     }
   }
-  return withValueFromInput(line)
+  return withValueFromInput(withVersionArgument(line))
+}
+
+/** The zkCli.sh of 3.4 takes `set PATH DATA VERSION` and `delete PATH VERSION`, in which -1 is any version. */
+function withVersionArgument(line: Line): Line {
+  const { id, implied, tokens } = line
+  const versionToken = argumentsOf(tokens)[VERSION_POSITIONS[id] ?? -1]
+  const version = versionToken?.words[0] ?? ''
+  if (implied.length > 0 || !/^(\d+|-1)$/.test(version)) return line
+  const versionFlags = version === '-1' ? [] : [`--if-version=${version}`]
+  return { id, implied: versionFlags, tokens: tokens.filter((token) => token !== versionToken) }
 }
 
 /** Like etcdctl, put reads a missing value from standard input. */

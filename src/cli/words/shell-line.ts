@@ -6,11 +6,12 @@ import { call } from '../../support/shell-words.ts'
 import { findCommand } from '../../support/words/find-command.ts'
 import { entriesOf, type Meaning, WORDS } from '../../support/words/table.ts'
 import { withFlags } from './command-argv.ts'
-import { isTargetFlag, type KnownFlags, type Token, tokenize, wordsOf } from './tokens.ts'
+import { argumentsOf, isTargetFlag, type KnownFlags, type Token, tokenize, wordsOf } from './tokens.ts'
 import { helpLine, type Translated, translate, type Vocabulary } from './translate.ts'
 
 /** The commands that may run in the shell. All others assume that they have the process to themselves. */
 const RUNS_IN_SHELL = /^(znode[: ]|ensemble[: ](status|metrics|connections|sessions|watches)|reconfig:show|help$)/
+const TAKES_VALUE = ['znode:create', 'znode:set']
 const BUILT_IN = ['cd', 'pwd', 'history', 'redo', 'connect', 'addauth', 'whoami', 'config', 'help', 'exit', 'quit']
 
 const isShellCommand = (meaning: Meaning): boolean => typeof meaning === 'string' && RUNS_IN_SHELL.test(meaning)
@@ -62,17 +63,25 @@ export async function shellLine(
       hint: `Run: ${call('zkops', ...id.split(':'), ...withFlags(argv, targetWords))}`,
     })
   }
-  if (argv.some((word) => word === '-' || word === '--file=-')) {
+
+  const { flags: commandFlags } = await vocabulary.syntaxOf(id)
+  const typedTokens = tokenize(id, commandFlags, argv)
+  const [, valueToken] = TAKES_VALUE.includes(id) ? argumentsOf(typedTokens) : []
+  // As in zkCli.sh, "-" is an ordinary value. Standard input has the lines of the shell.
+  const isDash = valueToken?.words[0] === '-'
+  const tokens = typedTokens.filter((token) => !(isDash && token === valueToken))
+  if (tokens.some(readsInput)) {
     throw new ZkopsError('usage', 'cannot read a value from standard input in the shell', {
       hint: 'Pass the value, or --file FILE.',
     })
   }
 
-  const { flags: commandFlags } = await vocabulary.syntaxOf(id)
-  const tokens = tokenize(id, commandFlags, argv)
   const words = id === 'znode:cp' ? tokens.flatMap((token) => resolveCopyArgument(token, cwd)) : wordsOf(tokens)
-  return { id, argv: withFlags(words, wordsOf(inheritedFlags(flags, commandFlags, argv))) }
+  const addedFlags = [...(isDash ? ['--data=-'] : []), ...wordsOf(inheritedFlags(flags, commandFlags, argv))]
+  return { id, argv: withFlags(words, addedFlags) }
 }
+
+const readsInput = ({ flag, value, words }: Token): boolean => flag !== '--data' && (value ?? words[0]) === '-'
 
 /** The flags of the shell that also apply to the command with the arguments `argv`. */
 function inheritedFlags(shellFlags: readonly Token[], commandFlags: KnownFlags, argv: readonly string[]): Token[] {

@@ -125,6 +125,39 @@ describe('the verbs of zkCli.sh', () => {
     expect(await valueAt('/v/ttl')).toBe('x')
   })
 
+  test('store the same values and ACLs as zkCli.sh', async () => {
+    const script = (root) => [
+      `create ${root}`,
+      `create ${root}/dir C:\\dir\\ world:anyone:r`,
+      `create ${root}/quoted "C:\\a b\\" world:anyone:ra`,
+      `create ${root}/dash -`,
+    ]
+    for (const root of ['/ours', '/theirs']) writeFileSync(join(cwd, root), `${script(root).join('\n')}\n`)
+    await type(`zkops shell -y <ours && zkCli.sh -server ${server.connect} <theirs`)
+    expect((await treeAt('/ours')).map(([, value]) => String(value))).toEqual(['null', '-', 'C:\\dir\\', 'C:\\a b\\'])
+    expect(await treeAt('/ours')).toEqual(await treeAt('/theirs'))
+    expect(await type('zkops getAcl /ours/dir')).toMatch(/world:anyone:r$/m)
+
+    const output = await type(`printf '%s\\n' 'set /ours/dash a 0' 'set /ours/dash b 0' | zkops shell -y`, 5)
+    expect([output, await valueAt('/ours/dash')]).toEqual([expect.stringContaining('has version 1, not 0'), 'a'])
+    expect(await type('head -c 10000000 /dev/zero | zkops shell', 3)).toContain('a line of a shell is 4 MiB')
+  })
+
+  test('addauth serves a watch, and hides its password from an editor', async () => {
+    writeFileSync(join(cwd, 'bin/dump-env'), '#!/bin/sh\nenv >"$1"\n', { mode: 0o755 })
+    const script = [
+      'addauth digest eve:s3cret',
+      'create /own v auth::cdrwa',
+      'watch /own --count 1',
+      'create /env',
+      'edit /env',
+    ]
+    writeFileSync(join(cwd, 'script'), script.join('\n'))
+    expect(await type('EDITOR=dump-env zkops shell -y <script')).toMatch(/exists +\/own .*"v"/)
+    expect(await valueAt('/env')).toContain('EDITOR=dump-env')
+    expect(await valueAt('/env')).not.toContain('s3cret')
+  })
+
   test('create sequential and ephemeral znodes, and keep JSON as it is', async () => {
     const output = await type(
       `printf '%s\\n' 'create /q' 'create -s /q/ {"k":"v"}' 'create -es /q/e-' 'getEphemerals /q' | zkops shell -y`,
@@ -197,7 +230,7 @@ describe('in a terminal', () => {
     await shell.press('set other 1\rcd /\r', `Apply this plan to ${proxy.connect}? [y/N] `)
     await shell.press('\x03', /No changes were made.\n\S+ \/t> $/)
     await shell.press('set w', 'set w')
-    await shell.press('\t', 'ith\\ blank ')
+    await shell.press('\t', '"with blank" ')
     await shell.press('new\r', '[y/N] ')
     await shell.press('y\r', /done: .*\/t> /s)
     expect(await valueAt('/t/with blank')).toBe('new')
