@@ -37,6 +37,7 @@ export default class ZnodeCp extends ZnodeChangeCommand {
     const options = {
       ...this.changeOptions(flags),
       ...locations,
+      typed: args,
       onConflict: flags['on-conflict'],
       showSecrets: flags['show-secrets'],
       ensembles: { source: ensembleOf(locations.source), target: ensembleOf(locations.target) },

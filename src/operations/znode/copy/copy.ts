@@ -3,18 +3,15 @@
  * null is a local path. At most one of the two is local.
  */
 
-import { existsSync } from 'node:fs'
 import { type Connection, withConnection } from '../../../change/znodes/connection.ts'
-import { readStats } from '../../../change/znodes/read.ts'
 import type { LazyTarget } from '../../../ensemble/inventory/target.ts'
 import type { LiveContext } from '../../../ensemble/session.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { quoted } from '../../../support/shell-words.ts'
-import { warn } from '../../../support/warn.ts'
-import { isWithin, parentPath } from '../../../support/znode-path.ts'
+import { isWithin } from '../../../support/znode-path.ts'
 import type { PreparedZnodes } from '../change/prepare.ts'
 import { NO_ZNODE_CHANGES } from '../change/prepare.ts'
 import { planSubtree, type SubtreeOptions, type SubtreeSource } from '../subtree.ts'
+import { refuseAmbiguousTarget, type TypedPaths, uploadTarget } from './ambiguous-target.ts'
 import { type DownloadOptions, planDownload } from './download.ts'
 import { fileSource, znodeSource } from './sources.ts'
 
@@ -22,6 +19,7 @@ export interface CopyOptions extends DownloadOptions, Omit<SubtreeOptions, 'path
   /** The ensembles of `source` and `target`. That of a local path is not used. */
   readonly ensembles: Readonly<Record<'source' | 'target', LazyTarget>>
   readonly context: LiveContext
+  readonly typed: TypedPaths
 }
 
 type Work<T> = (prepared: PreparedZnodes) => Promise<T>
@@ -44,7 +42,10 @@ function withDownload<T>(options: CopyOptions, work: Work<T>): Promise<T> {
 
 function withUpload<T>(options: CopyOptions, work: Work<T>): Promise<T> {
   const files = fileSource(options.source.path, options.packetBytes)
-  return withTargetConnection(options, async (to) => work(await planWrites(to, files, options)))
+  return withTargetConnection(options, async (to) => {
+    const target = await uploadTarget(to, options)
+    return work(await planWrites(to, files, { ...options, target }))
+  })
 }
 
 function withCopyWithinEnsemble<T>(options: CopyOptions, work: Work<T>): Promise<T> {
@@ -53,17 +54,17 @@ function withCopyWithinEnsemble<T>(options: CopyOptions, work: Work<T>): Promise
     throw new ZkopsError('usage', `cannot copy ${source.path} into itself (${target.path})`)
   }
   return withTargetConnection(options, async (connection) => {
-    await warnIfLocal(connection, target.path)
+    await refuseAmbiguousTarget(connection, options)
     const znodes = znodeSource(connection, source.path, rate)
     return work(await planWrites(connection, znodes, options))
   })
 }
 
 function withCopyBetweenEnsembles<T>(options: CopyOptions, work: Work<T>): Promise<T> {
-  const { source, target, rate } = options
+  const { source, rate } = options
   return withSourceConnection(options, (from) =>
     withTargetConnection(options, async (to) => {
-      await warnIfLocal(to, target.path)
+      await refuseAmbiguousTarget(to, options)
       const znodes = znodeSource(from, source.path, rate, to)
       return work(await planWrites(to, znodes, options))
     }),
@@ -86,13 +87,4 @@ async function withTargetConnection<T>(
 
 function planWrites(to: Connection, source: SubtreeSource, options: CopyOptions): Promise<PreparedZnodes> {
   return planSubtree(to, source, { ...options, path: options.target.path })
-}
-
-/** A target such as /tmp/copy is a znode, which may not be what the user means. */
-async function warnIfLocal(connection: Connection, path: string): Promise<void> {
-  const parent = parentPath(path)
-  if (!existsSync(parent)) return
-  const [parentZnode] = await readStats(connection, [parent])
-  if (parentZnode!.state !== 'missing') return
-  warn(`${path} is taken as a znode. For the local path, write ${quoted(`file:${path}`)}`)
 }
