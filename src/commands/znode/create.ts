@@ -15,7 +15,7 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
   static override summary = 'Create a znode on a running ensemble.'
   static override description = [
     'The value comes from the argument, from --file, or from standard input if either is "-". Without a value, the data is null.',
-    'Refused (exit 5) if the znode exists, or if its parent is missing and --parents is not passed. The printed undo command deletes the znode again.',
+    'Refused (exit 5) if the znode exists, or if its parent is missing and --parents is not passed. With --parents and no value, ACL or type, an existing znode is accepted, as by mkdir -p. The printed undo command deletes the znode again.',
   ].join('\n\n')
   static override examples = [
     example(
@@ -73,7 +73,9 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
     // The parser drops a final slash. It is restored, because the prefix /queue/ gives names that are only a number.
     const path = sequential && this.argv.includes(`${args.znode}/`) ? `${args.znode}/` : args.znode
     const onCreated = (created: string): void => this.print(`Created ${printable(created)}\n`)
-    const request = { ...options, path, sequential, ephemeral, onCreated }
+    const hasContent =
+      [options.data, flags.acl, flags.ttl].some((part) => part != null) || flags.null || flags.container
+    const request = { ...options, mayExist: flags.parents && !hasContent, path, sequential, ephemeral, onCreated }
     const plan = sequential || ephemeral ? planDirectCreate : planCreate
     return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await plan(connection, request), flags),

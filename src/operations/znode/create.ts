@@ -22,6 +22,8 @@ export interface CreateOptions extends ChangeOptions {
   readonly container: boolean
   readonly ttlMs: number | undefined
   readonly parents: boolean
+  /** As with `mkdir -p`, a znode that exists is left as it is. */
+  readonly mayExist?: boolean
 }
 
 export async function planCreate(connection: Connection, options: CreateOptions): Promise<PreparedZnodes> {
@@ -43,7 +45,7 @@ export async function planCreate(connection: Connection, options: CreateOptions)
   } else if (isFound(live) && earlier.isProvisional(live)) {
     // An interrupted run has created the znode, but has not given it its final value or ACL.
     await planner.update(live, content)
-  } else if (!isFromEarlierRun(planning, live, content)) {
+  } else if (!options.mayExist && !isFromEarlierRun(planning, live, content)) {
     record(planner.observed.conflicts, { path, reason: 'already exists' })
     const why = `${path} already exists. To change its value, run "zkops znode set"`
     return prepare(planning, { refused: refusal('conflict', why) })
