@@ -93,8 +93,12 @@ export async function withLiveSession<T>(
 }
 
 function announceConnection(event: ConnectionEvent): void {
-  if (event.type === 'lost') announce(`${event.message}; reconnecting`)
-  else if (event.announced) announce(`reconnected to ${event.server}${event.readOnly ? ' in read-only mode' : ''}`)
+  if (event.type === 'lost') return announce(`${event.message}; reconnecting`)
+  const mode = event.readOnly ? ' in read-only mode' : ''
+  const expiry = event.hasExpired
+    ? '; the old session has expired, so any ephemeral znodes that it had are deleted'
+    : ''
+  if (event.announced || event.hasExpired) announce(`reconnected to ${event.server}${mode}${expiry}`)
 }
 
 /** The target's command-line flags, with the chroot removed from the value of --connect. */

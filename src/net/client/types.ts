@@ -44,7 +44,14 @@ export interface SessionOptions {
 export type ConnectionEvent =
   | { readonly type: 'lost'; readonly message: string }
   /** `announced` is false if the loss was not reported, because a request caused it. */
-  | { readonly type: 'restored'; readonly server: string; readonly readOnly: boolean; readonly announced: boolean }
+  | {
+      readonly type: 'restored'
+      readonly server: string
+      readonly readOnly: boolean
+      readonly announced: boolean
+      /** The servers had expired the session, so the client has opened another. */
+      readonly hasExpired?: boolean
+    }
 
 export interface OpenSession {
   readonly session: Session

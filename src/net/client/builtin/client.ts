@@ -55,6 +55,8 @@ export class Client {
   #isResumable: boolean
   #interruptedLogins = 0
   #failedRounds = 0
+  /** Set from an expiry until the next session has been reported. */
+  #hasExpired = false
   #onLost: (error: ZkopsError) => void = () => {}
   #onClosed: () => void = () => {}
   readonly #abort = (): void => this.queue.end(this.#options.signal?.reason, { certain: true })
@@ -209,7 +211,9 @@ export class Client {
       const handshake = signal.aborted ? undefined : await this.#resume(address, round)
       if (handshake === undefined) continue
       const { connection, granted } = handshake
-      onConnection?.({ type: 'restored', server: connection.where, readOnly: granted.readOnly, announced })
+      const hasExpired = this.#hasExpired
+      this.#hasExpired = false
+      onConnection?.({ type: 'restored', server: connection.where, readOnly: granted.readOnly, announced, hasExpired })
       this.#attach(handshake)
       return true
     }
@@ -247,6 +251,7 @@ export class Client {
     // Only a client that does not write may continue with a new session.
     if (!this.#options.readOnly) throw error
     this.#isResumable = false
+    this.#hasExpired = true
   }
 
   /** Returns false if the connection failed in the meantime. */
