@@ -12,10 +12,11 @@ const ESCAPED_BYTE_WIDTH = 4
 const LABEL_WIDTH = 100
 
 /** Formats a value for a terminal: decoded if possible, or else as lines of text or as hex. Never prints raw bytes. */
-export function terminalValueText({ bytes, decoded }: ValueAt): string {
+export function terminalValueText({ bytes, decoded: stored }: ValueAt): string {
   if (bytes === null) return 'null\n'
+  const { decoded, size } = decompressed(stored, bytes.length)
   if (decoded?.kind === 'json') return `${escapeJsonControls(JSON.stringify(decoded.value, null, 2))}\n`
-  const width = bytes.length * ESCAPED_BYTE_WIDTH + LABEL_WIDTH
+  const width = size * ESCAPED_BYTE_WIDTH + LABEL_WIDTH
   const decodedLine = decoded ? decodedText(decoded, width) : null
   if (decodedLine !== null) return `${decodedLine}\n`
   if (bytes.length === 0) return ''
@@ -25,6 +26,13 @@ export function terminalValueText({ bytes, decoded }: ValueAt): string {
     return lines.map((line) => `${printable(line)}\n`).join('')
   }
   return Buffer.from(bytes).toString('hex').replace(HEX_LINE, '$&\n')
+}
+
+/** The content of a compressed value, if all of it was decoded. Otherwise, the summary of the compression stays. */
+function decompressed(decoded: ValueAt['decoded'], size: number): { decoded: ValueAt['decoded']; size: number } {
+  if (decoded == null || !('bytes' in decoded)) return { decoded, size }
+  const isComplete = decoded.truncated === undefined && decoded.value.kind !== 'binary'
+  return isComplete ? decompressed(decoded.value, decoded.bytes) : { decoded, size }
 }
 
 /** A path, with its value indented below it. */
