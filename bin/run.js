@@ -20,10 +20,11 @@ process.stdout.on('error', (error) => {
   if (error.code === 'EPIPE') process.exit()
   throw error
 })
-if (words.length === 1 && ['--version', '-v', 'version'].includes(words[0])) {
+// Otherwise, "version" is a word that also asks the servers.
+const isOwnVersion = ['--version', '-v'].includes(words[0]) || (words[0] === 'version' && argv.includes('--json'))
+if (words.length === 1 && isOwnVersion) {
   const { name, version } = JSON.parse(readFileSync(`${root}/package.json`, 'utf8'))
   process.stdout.write(`${name}/${version} ${process.platform}-${process.arch} node-${process.version}\n`)
-  if (words[0] === 'version' && process.stdout.isTTY) console.error('For the version of each server, run: zkops status')
 } else {
   if (lacksAddressSpace()) delete globalThis.WebAssembly
   require('../dist/start.cjs').start(argv, root)

@@ -73,7 +73,6 @@ export default class Shell extends ShellCommand {
   private async evaluate(words: readonly string[], signal: AbortSignal): Promise<void> {
     const [verb, firstArg, secondArg] = words
     if (verb === 'help' && firstArg === undefined) return this.output.write(SHELL_HELP)
-    if (verb === 'version') return this.output.write(`zkops ${this.config.version}\n`)
     if (verb === 'whoami') {
       const identities = await this.session!.identities()
       return this.output.write(identities.map((name) => `${printable(name)}\n`).join(''))

@@ -28,6 +28,8 @@ export interface ObservedTarget extends FoundTarget {
 export interface FoundOptions extends Omit<ObserveOptions, keyof Access | 'discover'> {
   /** Query only this server, if its address is known in advance. */
   readonly server?: number | undefined
+  /** False queries only the addresses of the target. */
+  readonly discover?: boolean
   /** The members from an earlier sample. Only these are queried. */
   readonly known?: Pick<Overview, 'members' | 'membership'> | undefined
   /** The target's credentials, if the caller has already loaded them. */
@@ -76,7 +78,7 @@ function queryScope(target: Target, request: FoundOptions): QueryScope {
   const addresses = earlierSample?.members.map(({ address }) => address) ?? memberAddressesOf(target)
   const selectedAddress = addresses.find((address) => isSelected(address, request))
   if (selectedAddress !== undefined) return { addresses: [selectedAddress], discover: false }
-  return { addresses, discover: earlierSample === undefined }
+  return { addresses, discover: request.discover ?? earlierSample === undefined }
 }
 
 function isSelected(address: MemberAddress, { server: selectedId, knownMembers }: FoundOptions): boolean {

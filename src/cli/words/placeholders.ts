@@ -6,7 +6,7 @@
 import { ZkopsError } from '../../support/errors.ts'
 import { commandName, isFlag } from '../../support/words/find-command.ts'
 import type { Line } from './arguments.ts'
-import { argumentsOf, type Token } from './tokens.ts'
+import { argumentsOf, type Token, wordsOf } from './tokens.ts'
 
 /** Replaces `{}` with the token's value, and `{,}` with its comma-separated items. */
 export function withValue(words: readonly string[], { value = '' }: Token): string[] {
@@ -21,6 +21,12 @@ export function withValue(words: readonly string[], { value = '' }: Token): stri
  */
 export function withPlaceholdersFilled({ id, implied, tokens }: Line, name: readonly string[]): Line {
   const args = argumentsOf(tokens)
+  // If the first argument has the form KEY=VALUE, every argument is a setting.
+  if (implied.includes('{1}={2}') && args[0]?.words[0]?.includes('=')) {
+    const settings = wordsOf(args).flatMap((setting) => ['--set', setting])
+    return { id, implied: settings, tokens: tokens.filter((token) => !args.includes(token)) }
+  }
+
   const usedArgs = new Set<Token>()
   const fill = (_: string, position: string): string => {
     const token = args[Number(position) - 1]
@@ -34,9 +40,7 @@ export function withPlaceholdersFilled({ id, implied, tokens }: Line, name: read
     usedArgs.add(token)
     return token.words[0]!
   }
-  // A setting may be typed as one argument, KEY=VALUE.
-  const templates = args.length === 1 ? implied.map((word) => word.replace('={2}', '')) : implied
-  const words = templates.map((word) => word.replace(/\{(\d)\}/g, fill))
+  const words = implied.map((word) => word.replace(/\{(\d)\}/g, fill))
   const argumentCount = implied.some(isFlag) ? implied.findIndex(isFlag) : implied.length
   const impliedArgs = words.slice(0, argumentCount).map((word) => ({ words: [word] }))
   return {

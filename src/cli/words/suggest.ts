@@ -10,9 +10,8 @@ import type { Vocabulary } from './translate.ts'
 const LONG_WORD_LENGTH = 8
 /** A shorter word resembles too many others, so it is never corrected to a command that makes changes. */
 const MIN_LENGTH_TO_SUGGEST_CHANGE = 4
-/** What people expect from a topic without a command. In zkCli.sh, "config" prints the membership. */
+/** What people expect from a topic without a command. */
 const USUAL_COMMANDS: Readonly<Record<string, string>> = {
-  config: 'reconfig show',
   reconfig: 'reconfig show',
   ensemble: 'status',
   log: 'logs',

@@ -9,6 +9,7 @@ import type { Advice } from '../../support/words/table.ts'
 import { adviceError } from './advice.ts'
 import { addressIn, type Line, offlineCommand } from './arguments.ts'
 import { commandArgv, type Syntax } from './command-argv.ts'
+import { keptMeaning } from './kept-meaning.ts'
 import { withPlaceholdersFilled, withValue } from './placeholders.ts'
 import { unknownCommand } from './suggest.ts'
 import { argumentsOf, type Token, tokenize, wordsOf } from './tokens.ts'
@@ -52,10 +53,13 @@ export async function translate(
   const mayArgumentsSelectCommand = isShortForm && cwd === undefined
   let redirectedLine = redirectByFlag(typedLine, ids)
   if (mayArgumentsSelectCommand) redirectedLine ??= redirectByArguments(typedLine, name)
-  const line = redirectedLine === undefined ? typedLine : await retokenize(vocabulary, redirectedLine)
+  redirectedLine ??= bareConfig(typedLine)
+  let line = redirectedLine === undefined ? typedLine : await retokenize(vocabulary, redirectedLine)
   if (!ids.includes(line.id)) {
     throw await unknownCommand({ ...match, leading: [...target, ...match.leading] }, vocabulary)
   }
+  const keptLine = keptMeaning(line, name.at(-1)?.toLowerCase() ?? '', (await syntaxOf(line.id)).flags, ids)
+  if (keptLine !== undefined) line = await retokenize(vocabulary, keptLine)
 
   const cause = line.tokens.find(hasAdvice)
   if (cause !== undefined) {
@@ -110,11 +114,18 @@ function redirectByFlag({ tokens }: Line, ids: readonly string[]): Line | undefi
   return candidates.find(({ id }) => id === 'reconfig:add') ?? candidates[0]
 }
 
+/** Without a command, the topic "config" shows the settings. */
+function bareConfig(line: Line): Line | undefined {
+  const isBare = line.id === 'config' && argumentsOf(line.tokens).length === 0
+  return isBare ? { ...line, id: 'ensemble:metrics', implied: ['--settings'] } : undefined
+}
+
 /** The line for the command that the arguments select. Without a path, "stat" is the four-letter command. */
 function redirectByArguments(line: Line, name: readonly string[]): Line | undefined {
   const hasPath = argumentsOf(line.tokens).length > 0 && addressIn(line) === undefined
-  // Unlike stat, srvr is always whitelisted. It has the same lines, without the clients.
-  if (name.join(' ') === 'stat' && !hasPath) return { ...line, id: 'ensemble:metrics', implied: ['--command=srvr'] }
+  if (name.join(' ') === 'stat' && !hasPath) {
+    return { ...line, id: 'ensemble:metrics', implied: ['--command=stat', '--here'] }
+  }
   const id = offlineCommand(line)
   return id === undefined ? undefined : { ...line, id }
 }

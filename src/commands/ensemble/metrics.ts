@@ -1,10 +1,20 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
+import { memberHere } from '../../cli/default-input.ts'
+import { exitCodeOfFindings, exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { LIVE, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
-import { type EnsembleMetrics, ensembleMetrics, READING_COMMANDS } from '../../operations/ensemble/metrics.ts'
-import { metricsText, responsesText } from '../../render/ensemble/metrics.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
+import {
+  type EnsembleMetrics,
+  ensembleMetrics,
+  type MetricsOptions,
+  READING_COMMANDS,
+  serverResponses,
+} from '../../operations/ensemble/metrics.ts'
+import { printable } from '../../render/common/style.ts'
+import { metricsText, ownResponsesText, responsesText } from '../../render/ensemble/metrics.ts'
+import { ignoreKinds, ZkopsError } from '../../support/errors.ts'
 
 export default class EnsembleMetricsCommand extends ZkopsCommand {
   static override summary = 'Show all metrics side by side, or send a four-letter command.'
@@ -27,21 +37,61 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
       options: READING_COMMANDS,
       helpValue: '<word>',
     })(),
+    here: Flags.boolean({
+      summary: "Ask only the named server, or that of this host, and print the server's own format.",
+      exclusive: ['member'],
+    }),
+    settings: Flags.boolean({
+      summary: 'Print the settings of that server from its zoo.cfg, or else from conf.',
+      exclusive: ['command', 'json'],
+    }),
     member: SHOWN_MEMBERS,
     ...LIVE,
   }
 
-  async run(): Promise<EnsembleMetrics> {
+  async run(): Promise<EnsembleMetrics | undefined> {
     const { argv, flags } = await this.parse(EnsembleMetricsCommand)
-    const { command, member: ids } = flags
-    const result = await ensembleMetrics(
-      { live: await this.target(flags), patterns: argv as string[], command, ids },
-      this.signal,
-    )
+    const live = await this.target(flags)
+    const asksOneServer = flags.here || flags.settings
+    const ids = flags.member ?? (asksOneServer ? await this.ownIds(live.target) : undefined)
+    const options = { live, patterns: argv as string[], command: flags.settings ? 'conf' : flags.command, ids } as const
+    if (flags.settings && (await this.showFiles(options))) return undefined
+
+    const result = await (asksOneServer ? serverResponses : ensembleMetrics)(options, this.signal)
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    this.present(result, command === undefined ? metricsText : responsesText)
+    const { style, isTTY } = this.stdoutTerminal
+    if (asksOneServer) this.print(ownResponsesText(result, style, isTTY || this.isInShell))
+    else this.present(result, flags.command === undefined ? metricsText : responsesText)
     if (!this.jsonEnabled()) this.reportAfterOutput(result.findings)
     return result
+  }
+
+  /** The member at the address or on this host. Undefined if the target singles out none, so that all of it is asked. */
+  private async ownIds(target: Target): Promise<number[] | undefined> {
+    if (target.servers.length < 2 || (target.source.kind === 'host' && target.source.ownId === undefined))
+      return undefined
+    const id = await memberHere(target, this.targets).catch(ignoreKinds('usage'))
+    return id == null ? undefined : [id]
+  }
+
+  /** Returns false if no zoo.cfg can be read. */
+  private async showFiles(options: MetricsOptions): Promise<boolean> {
+    const { memberSettings } = await import('../../operations/ensemble/settings.ts')
+    const { explainText } = await import('../../render/config/explain.ts')
+    const settings = await memberSettings(options, this.signal)
+    if (settings instanceof ZkopsError) {
+      const isWorthNoting = options.patterns.length === 0
+      if (isWorthNoting)
+        this.note(printable(`Only some settings are shown: ${settings.message}. ${settings.hint ?? ''}`))
+      return false
+    }
+    const { style } = this.stdoutTerminal
+    // A setting that was asked for is shown even if it has its default.
+    const verbose = style.verbose || options.patterns.length > 0
+    this.print(settings.files.map((file) => explainText(file, { ...style, verbose })).join('\n'))
+    this.reportAfterOutput(settings.findings)
+    process.exitCode = exitCodeOfFindings(settings.findings)
+    return true
   }
 }

@@ -1,13 +1,15 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
-import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
+import { ExitCode, exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE } from '../../cli/flags/live.ts'
+import { LIVE, type LiveFlags } from '../../cli/flags/live.ts'
 import { hasScreen } from '../../cli/terminal/screen.ts'
+import { hasTargetFlag } from '../../config/inventory/target.ts'
 import { type EnsembleStatus, ensembleStatus, watchStatus } from '../../operations/ensemble/status.ts'
 import { jsonLine } from '../../render/common/json.ts'
 import { ensembleStatusText } from '../../render/ensemble/status.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { versionsText } from '../../render/ensemble/versions.ts'
+import { ignoreKinds, ZkopsError } from '../../support/errors.ts'
 
 const CLEAR_SCREEN = '\x1b[H\x1b[J'
 
@@ -29,10 +31,12 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
     watch: Flags.boolean({ char: 'w', summary: 'Poll until interrupted.' }),
     interval: interval({ summary: 'Polling interval.', ...defaultDuration('2s') }),
     format: textOrJsonl('Output format; jsonl prints one line per sample.'),
+    versions: Flags.boolean({ summary: 'Print only the versions of zkops and of each server.', exclusive: ['watch'] }),
   }
 
   async run(): Promise<EnsembleStatus | undefined> {
     const { flags } = await this.parse(EnsembleStatusCommand)
+    if (flags.versions && !this.jsonEnabled()) return this.showVersions(flags)
     const live = await this.target(flags)
     if (!flags.watch) {
       const status = await ensembleStatus(live, this.signal)
@@ -52,6 +56,19 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
       this.output.flush()
     }
     return undefined
+  }
+
+  /** This also tests the installation, so it needs a server only if a flag names one. */
+  private async showVersions(flags: LiveFlags): Promise<undefined> {
+    this.print(`zkops/${this.config.version} ${process.platform}-${process.arch} node-${process.version}\n`)
+    this.output.flush()
+    const isNamed = hasTargetFlag(flags)
+    const sample = this.target(flags).then((live) => ensembleStatus(live, this.signal))
+    const status = await (isNamed ? sample : sample.catch(ignoreKinds('usage', 'input', 'server', 'refused')))
+    if (status == null) return
+    this.print(versionsText(status))
+    if (isNamed && exitCodeOfMembers(status) === ExitCode.Unreachable) process.exitCode = ExitCode.Unreachable
+    if (status.members.some(({ version }) => version === null)) this.exitAfterOutput()
   }
 
   private show(status: EnsembleStatus, format: 'text' | 'jsonl'): void {

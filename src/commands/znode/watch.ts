@@ -36,6 +36,7 @@ export default class ZnodeWatch extends StreamCommand {
     const { args, flags } = await this.parse(ZnodeWatch)
     const options = { format: flags.format, width: flags['data-width'], showSecrets: flags['show-secrets'] }
     const line = watchEventLine(options, this.stdoutTerminal.style)
+    const hidesChildren = this.stdoutTerminal.isTTY && !flags.children && !flags.recursive
     await watchZnode(await this.target(flags), liveContext(this.signal), {
       path: args.znode,
       children: flags.children,
@@ -44,6 +45,8 @@ export default class ZnodeWatch extends StreamCommand {
       onChange: (watchReport) => {
         this.output.write(line(watchReport))
         this.output.flush()
+        const hasChildren = watchReport.event === 'is' && Boolean(watchReport.stat?.numChildren)
+        if (hasChildren && hidesChildren) this.note('Children are not watched. Pass --children to report them.')
       },
     })
   }

@@ -25,6 +25,8 @@ export interface MemberQuery {
   readonly everyPort?: boolean
   /** The four-letter command reports more than the AdminServer. */
   readonly preferFourLetter?: boolean
+  /** The text is shown and not parsed, so that of ClickHouse Keeper, or of a server that does not serve, counts too. */
+  readonly isVerbatim?: boolean
 }
 
 export interface AdminResponse {
@@ -87,7 +89,7 @@ export async function queryMember(
   const routeFailure = routeFailureOf(member)
   if (routeFailure !== undefined) return { answer: null, unreported: [relayFailure(routeFailure)] }
   if (member.answer === null) return unanswered('the server does not respond')
-  if (isKeeper(member)) return unanswered(`this is not supported for ${KEEPER}`)
+  if (isKeeper(member) && !query.isVerbatim) return unanswered(`this is not supported for ${KEEPER}`)
 
   const deadline = performance.now() + timeoutMs
   const fallbackContext: QueryContext = { tls, admin, routes, signal, deadline }
@@ -182,7 +184,7 @@ export function portFrom(text: string | undefined): number | null {
 }
 
 async function queryPort(
-  { fourLetterWord, command }: MemberQuery,
+  { fourLetterWord, command, isVerbatim }: MemberQuery,
   host: string,
   { port, tls }: ClientEndpoint,
   context: QueryContext,
@@ -201,7 +203,7 @@ async function queryPort(
         setting: `4lw.commands.whitelist=${[...new Set(['srvr', 'mntr', 'conf', fourLetterWord])].join(',')}`,
       }
     }
-    if (text.startsWith(NOT_SERVING)) return { why: 'the server is not serving requests', setting: null }
+    if (text.startsWith(NOT_SERVING) && !isVerbatim) return { why: 'the server is not serving requests', setting: null }
     return { text, secure: tls !== null, localPort }
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error

@@ -14,6 +14,7 @@ import { type QueryResult, queryMember, type Unreported } from '../../net/observ
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import { pathGlob } from '../../support/path-glob.ts'
+import { ownResponse } from './own-response.ts'
 
 export { READING_COMMANDS } from '../../net/admin/reading-commands.ts'
 
@@ -69,6 +70,47 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
   }
 }
 
+/**
+ * Asks the members in `ids`, or else the addresses of the target, and no others. The state of the ensemble and of its
+ * inventory does not affect the result. Throws as `ensembleMetrics` does.
+ */
+export async function serverResponses(
+  { live, command = 'mntr', ids, patterns }: MetricsOptions,
+  signal: AbortSignal,
+): Promise<EnsembleMetrics> {
+  const access = await accessOf(live.target)
+  const server = ids?.length === 1 ? ids[0] : undefined
+  const { name, overview } = await observeFound(live, { access, server, discover: false, keeper: true, signal })
+  const matches = nameFilter(patterns)
+
+  const reportOf = async (member: ObservedMember): Promise<MemberReport> => {
+    const { text, via, unreported, isPartial = false } = await ownResponse(command, member, { ...access, signal })
+    const response = text?.split(AFTER_NEWLINE).filter(matches).join('') ?? null
+    const findings = unreported.map((gap) => notReported(member, gap, { hasSrvrMetrics: isPartial }))
+    if (response === '' && patterns.length > 0) findings.push(nothingMatches(member, command, patterns))
+    return { entry: { ...placeOf(member), ...reportedState(member), via, response }, findings }
+  }
+  const reports = await Promise.all(selectMembers(overview.members, ids, name).map(reportOf))
+  return {
+    ensemble: name,
+    at: overview.at.toISOString(),
+    members: reports.map(({ entry }) => entry),
+    findings: reports.flatMap(({ findings }) => findings),
+  }
+}
+
+function nothingMatches(member: ObservedMember, command: ReadingCommand, patterns: readonly string[]): Finding {
+  const message = `the response to ${command} has no line that matches ${patterns.join(' or ')}`
+  const remedy =
+    command === 'conf'
+      ? `Servers report only some settings. To read zoo.cfg, pass --connect ssh://${member.address.host} to "zkops config get".`
+      : 'Run the command without a pattern to see all lines.'
+  return findingFactory(METRICS_FINDINGS)('metrics.not-reported', 'warning', message, {
+    member: memberKey(member),
+    remedy,
+  })
+}
+
 function selectMembers(
   members: readonly ObservedMember[],
   ids: MetricsOptions['ids'],
@@ -122,7 +164,7 @@ function describeMember({ member, answer }: Reply): MemberMetrics {
  * A pattern matches any part of a name. `|` separates alternatives, and both `*` and `.*` match any text, as in
  * `avg.*latency|watch`. Case and underscores are ignored, because the AdminServer spells names differently.
  */
-function nameFilter(patterns: readonly string[]): NameFilter {
+export function nameFilter(patterns: readonly string[]): NameFilter {
   const normalize = (text: string): string => text.toLowerCase().replaceAll('_', '')
   const globs = patterns
     .flatMap((pattern) => pattern.split('|'))

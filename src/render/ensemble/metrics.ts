@@ -19,10 +19,16 @@ function cellText(value: number | string = '-'): string {
   return printable(String(value).replace(/^(\d+\.\d+\.\d+)\S*, built on .*/, '$1'))
 }
 
+/** One response keeps its line ends, as with nc. Only a terminal gets a final one that the server has not sent. */
+export function ownResponsesText(result: EnsembleMetrics, style: Style, isTerminal: boolean): string {
+  if (result.members.length !== 1 || isTerminal) return responsesText(result, style)
+  return (result.members[0]!.response ?? '').split(/\r?\n/).map(printableLine).join('\n')
+}
+
 /** With several members, each line names its own, so that grep keeps it. One response reads like that of nc. */
 export function responsesText({ members }: EnsembleMetrics, { color }: Style): string {
   const lines = members.flatMap((member) => {
-    if (member.response == null) return []
+    if (!member.response) return []
     const prefix = members.length === 1 ? '' : `${color.dim(nameOf(member))} `
     return member.response
       .trimEnd()

@@ -23,25 +23,26 @@ export type Row = readonly [spellings: string, meaning: Meaning]
 
 const advise = (why: string, run: string): Advice => ({ why, run })
 
-const READING_WORDS = 'conf, cons, envi, dump, dirs, wchs, wchc, wchp, isro, gtmk, hash'
+const READING_WORDS = 'ruok, srvr, mntr, conf, cons, envi, dump, dirs, wchs, wchc, wchp, isro, gtmk, hash'
 const NO_SESSION = advise('this applies to the session of a shell', 'zkops shell {target}')
 const LOGIN = advise('zkops takes no password on the command line', 'zkops {line} --auth-user {user}')
 
 export const WORDS: readonly Row[] = [
   [
-    'status, leader, members, srvr, member list, member ls, get members, get nodes, cluster-info, info, uptime',
+    'status, leader, members, member list, member ls, get members, get nodes, cluster-info, info, uptime',
     'ensemble status',
   ],
-  ['health, ruok, check, ping, cluster-health, ensemble health, alarm list', 'health check'],
+  ['version', 'ensemble status --versions'],
+  ['health, check, ping, cluster-health, ensemble health, alarm list', 'health check'],
   ['check perf', 'health canary --performance'],
   ['top', 'ensemble top'],
   ['connections, clients', 'ensemble connections'],
   ['sessions, lease list', 'ensemble sessions'],
   ['watches', 'ensemble watches'],
   ['logs', 'ensemble logs'],
-  ['metrics, mntr, stats', 'ensemble metrics'],
-  ...READING_WORDS.split(', ').map((word): Row => [word, `ensemble metrics --command ${word}`]),
-  ['4lw', 'ensemble metrics --command {1}'],
+  ['metrics, stats', 'ensemble metrics'],
+  ...READING_WORDS.split(', ').map((word): Row => [word, `ensemble metrics --command ${word} --here`]),
+  ['4lw', 'ensemble metrics --command {1} --here'],
   ['ensemble hashkv', 'ensemble divergence'],
 
   ['ls, list, getChildren', 'znode ls'],
@@ -56,7 +57,7 @@ export const WORDS: readonly Row[] = [
   ['getEphemerals, ephemerals', 'znode find --kind=ephemeral'],
   ['getAllChildrenNumber, count', 'znode ls --recursive --count'],
   ['du', 'znode du'],
-  ['watch', 'znode watch'],
+  ['watch', 'znode watch --children'],
   ['addWatch', 'znode watch --recursive'],
   ['listquota', 'znode get /zookeeper/quota{1} --recursive'],
   ['diff', 'znode diff'],
@@ -82,8 +83,8 @@ export const WORDS: readonly Row[] = [
   ['doctor', 'diagnose'],
   ['repair', 'data repair'],
   ['lint', 'config lint'],
-  ['config show, config view, config list', 'ensemble metrics --command conf'],
-  ['config get', 'ensemble metrics {1} --command conf'],
+  ['config show, config view, config list', 'ensemble metrics --settings'],
+  ['config get', 'ensemble metrics {1} --settings'],
   ['config set', 'roll config --set {1}={2}'],
   ['config unset', 'roll config --set {1}='],
   ['init', 'config inventory init'],
@@ -129,6 +130,14 @@ export const WORDS: readonly Row[] = [
   ['srst, crst, stmk', advise('zkops sends only the four-letter commands that read', 'echo {word} | nc {host} {port}')],
   ['cron', advise('monitoring uses "zkops health check --changes"', 'zkops help monitoring')],
 ]
+
+/** The views of the whole ensemble, which these four-letter words give with a flag that asks for one. */
+export const ENSEMBLE_VIEWS: Readonly<Record<string, string>> = {
+  ruok: 'health check',
+  srvr: 'ensemble status',
+  mntr: 'ensemble metrics',
+  stat: 'ensemble metrics --command=srvr',
+}
 
 export const TOPIC_WORDS: readonly (readonly [spellings: string, topic: string])[] = [
   ['cluster, endpoint, server', 'ensemble'],

@@ -6,6 +6,22 @@ import { PACKAGE } from '../../helpers/hosts/network.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 describeInFull('without a zkops.yaml', () => {
+  test('the words of one server concern the member on this host or at the address', async () => {
+    await using ensemble = await deployLayout('forking', { memberZkops: PACKAGE })
+    const { type } = operatorShell(ensemble.operator)
+    const onMember = operatorShell(ensemble.host(2))
+    await type('rm zkops.yaml')
+    const original = await onMember.type("bash -c 'exec 3<>/dev/tcp/zk2/2181; printf srvr >&3; cat <&3'")
+    const mode = /^Mode: (\w+)/m.exec(original)[1]
+    expect(await onMember.type('zkops mntr')).toContain(`\nzk_server_state\t${mode}\n`)
+    expect(await type('zkops srvr -c ssh://zk2')).toContain(`\nMode: ${mode}\n`)
+    expect(await onMember.type('zkops version')).toMatch(/^zkops\/.*^server\.2 \(zk2\): Apache ZooKeeper, version 3/ms)
+    expect(await onMember.type('zkops config --sudo')).toMatch(/^server\.3 +zk3:/m)
+    expect(await type('zkops config get initLimit -c ssh://zk3 --sudo')).toMatch(/^zk3:.*\ninitLimit +\d+ .*\n$/)
+    await ensemble.stop(1)
+    expect(await onMember.type('zkops ruok --log-level warning')).toBe('imok')
+  })
+
   test.each(['forking', 'confluent'] as const)('%s: logs are merged, and followed across a restart', async (name) => {
     await using ensemble = await deployLayout(name, { memberZkops: PACKAGE })
     const { type } = operatorShell(ensemble.operator)

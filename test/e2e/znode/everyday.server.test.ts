@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { locate } from '../../../src/sandbox/locate.ts'
@@ -300,6 +301,47 @@ test('cp makes exact copies through a directory and to another connection, and e
   expect(existsSync(join(cwd, 'files'))).toBe(false)
 })
 
+test('cp does not guess between a local directory and a znode, and puts a file below a parent', async () => {
+  await create({ '/set': 'own', '/set/a': 'a' })
+  const refusal = await type(`zkops cp -r /set ${cwd}/saved -y`, 5)
+  const [, local, znodes] = /write\s+(\S+)\.\s+For\s+a\s+znode,\s+write\s+(\S+\s+\S+)/.exec(refusal)
+  await type(`zkops cp /set ${local} -y && zkops cp ${znodes.replace(/\s+/, ' ')} -y && zkops cp /set ${cwd}/again -y`)
+  expect([readFileSync(join(cwd, 'saved/a'), 'utf8'), await valueAt(`${cwd}/again/a`)]).toEqual(['a', 'a'])
+
+  await type('printf new >schema.xml && zkops cp schema.xml /set -y && zkops cp schema.xml /set/a -y')
+  expect(await Promise.all(['/set', '/set/schema.xml', '/set/a'].map(valueAt))).toEqual(['own', 'new', 'new'])
+})
+
+test('mkdir -p accepts an existing path, unless something was to be written', async () => {
+  await create({ '/kept': 'value' })
+  await type('zkops mkdir -p /kept -y && zkops create -p /kept')
+  await type('zkops create -p /kept other -y', 5)
+  await type('zkops create -p /kept --acl world:anyone:r -y', 5)
+  expect(await valueAt('/kept')).toBe('value')
+})
+
+test('watch reports children, and get --decode prints a compressed value whole', async () => {
+  const table = Array.from({ length: 2000 }, (_, id) => ({ id, state: 'ONLINE' }))
+  await create({ '/ids': null, '/table': gzipSync(JSON.stringify(table)) })
+  expect(JSON.parse(await type('zkops get /table --decode'))).toEqual(table)
+  using watch = terminal('exec zkops watch /ids')
+  await watch.shows('exists')
+  await create({ '/ids/1': '' })
+  await watch.shows(/child .* \+1\n/)
+})
+
+test('the shell says that its session has expired', async () => {
+  await using proxy = await wireProxy(server.connect)
+  using shell = terminal(`exec zkops shell -y -c ${proxy.connect}`)
+  await shell.shows('/> ')
+  await shell.press('create -e /eph x\r', /Created.*\/> /s)
+  proxy.faults.closed = true
+  proxy.cut()
+  await expect.poll(() => valueAt('/eph'), { timeout: 40_000, interval: 500 }).toBeUndefined()
+  proxy.faults.closed = false
+  await shell.press('ls /\r', 'the old session has expired')
+})
+
 test('metrics come from the AdminServer, or else from srvr', async () => {
   const named = `--ensemble ${server.status.name}`
   const all = JSON.parse(await type(`zkops mntr --json ${named}`))
@@ -307,7 +349,8 @@ test('metrics come from the AdminServer, or else from srvr', async () => {
   expect(all.members).toMatchObject([
     { via: 'admin', metrics: { zk_server_state: 'standalone', zk_cnt_fsynctime: expect.any(Number) } },
   ])
-  expect(await type(`zkops config get maxSessionTimeout ${named}`)).toBe('max_session_timeout=6000\n')
+  const { members } = JSON.parse(await type(`zkops config get maxSessionTimeout --json ${named}`))
+  expect(members[0].response).toBe('max_session_timeout=6000\n')
   expect(await type(`zkops metrics 'znode*count' ${tls}`)).toMatch(
     /^METRIC.*\nzk_znode_count +\d+\n.*only the metrics of srvr/,
   )
