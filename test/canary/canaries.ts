@@ -12,7 +12,7 @@ export interface Link {
   readonly kind: CanaryKind
 }
 
-export const CANARIES = '/srv/canaries'
+const CANARIES = '/srv/canaries'
 /** It is a comment in a configuration, and so short that a log without a complete header still has none. */
 const SECRET = '#Zq7xK'
 const SEARCHED = '/etc/zookeeper* /var/lib/zookeeper* /var/log /srv /home /tmp /var/tmp /dev/shm'
