@@ -7,7 +7,7 @@ import { fileError, ignoreMissing, throwFileError } from '../../support/errors.t
 import { listBundles } from './read-bundles.ts'
 import { type Bundle, type BundleDirectory, type BundleEntry, type Content, LEFTOVER } from './undo-bundle.ts'
 
-export const READ_BYTES = 1 << 20
+const READ_BYTES = 1 << 20
 
 /** Times that differ by less are equal, because they are floating-point numbers. */
 const TIME_EPSILON_MS = 0.001
