@@ -67,7 +67,12 @@ async function removeLeftovers(lock: string): Promise<void> {
 async function takeLock(lock: string, owner: string): Promise<boolean> {
   // Renaming a directory onto a non-empty one fails, so the first process wins.
   const stagingPath = `${lock}.${owner}`
-  await makeDirectories(join(stagingPath, owner))
+  await makeDirectories(join(stagingPath, owner)).catch(async (error) => {
+    await rmdir(stagingPath).catch(() => {})
+    if (systemErrorCode(error) !== 'ENOENT') throw error
+    // The previous holder has just removed the empty parent directory.
+    await makeDirectories(join(stagingPath, owner))
+  })
   try {
     await rename(stagingPath, lock)
     return true
