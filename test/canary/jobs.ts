@@ -27,7 +27,7 @@ const OWN_JOBS: readonly Job[] = [
   },
   {
     name: 'roll config --heap, without a java.env',
-    args: 'roll config --heap 128m --accept downtime --settle 100ms --wait WAIT',
+    args: 'roll config --heap 128m --accept downtime,jvm-flags --settle 100ms --wait WAIT',
     layout: STANDALONE,
     prepare: ({ host }) => host(1).must(`rm ${CONF}/java.env`),
   },
