@@ -4,13 +4,11 @@
  */
 
 import { posix } from 'node:path'
-import type { Survey } from '../../hosts/survey/model.ts'
-import type { NextStart } from '../../hosts/survey/next-start.ts'
+import { isOpenToOthers, type NextStart } from '../../hosts/survey/next-start.ts'
 import { isSecretName } from '../../support/secrets.ts'
 import { call } from '../../support/shell-words.ts'
 
 const OTHERS_READ = 0o004
-const OTHERS_SEARCH = 0o001
 
 /** Warns if the rewrite would let all users read a secret that they cannot read now. */
 export function exposureWarning(id: number, { survey, config }: NextStart): string | undefined {
@@ -21,15 +19,7 @@ export function exposureWarning(id: number, { survey, config }: NextStart): stri
 
   const directory = posix.dirname(config.file)
   const losesPrivacy = (mode & OTHERS_READ) === 0 && (umask & OTHERS_READ) === 0
-  if (!losesPrivacy || isClosed(directory, survey)) return undefined
+  if (!losesPrivacy || !isOpenToOthers(directory, survey)) return undefined
   const problem = `server ${id} will rewrite ${config.file} with umask ${umask.toString(8).padStart(4, '0')}, so that all users can read ${secretKeys.join(', ')}`
   return `${problem}. First run on its host: ${call('sudo', 'chmod', 'o-rwx', directory)}`
-}
-
-/** Whether the directory, or one above it, keeps other users out. */
-function isClosed(directory: string, survey: Survey): boolean {
-  const mode = survey.paths.get(directory)?.mode
-  if (mode !== undefined && (mode & OTHERS_SEARCH) === 0) return true
-  const parent = posix.dirname(directory)
-  return parent !== directory && isClosed(parent, survey)
 }

@@ -9,12 +9,14 @@ import { chooseSupervisor } from '../supervisor/choose.ts'
 import { askHost } from '../supervisor/host.ts'
 import type { Subject } from '../supervisor/subject.ts'
 import { startsOnly, writtenUnit } from '../supervisor/written.ts'
-import type { Survey } from '../survey/model.ts'
+import type { RemoteFile, Survey } from '../survey/model.ts'
+import { isOpenToOthers } from '../survey/next-start.ts'
 import { type Caller, loadedCaller, shellCaller } from './caller.ts'
 import { debianProgram } from './host-launcher.ts'
 import { isObstacle, type JavaCommand, NO_EDITS, type Obstacle } from './launcher.ts'
 import { commandIn, type LauncherHost, needsRoot, type Program, traceLauncher } from './launcher-trace.ts'
 import type { Variables } from './service.ts'
+import type { Account } from './service-facts.ts'
 
 export interface NextCommand {
   readonly kind: Program['kind']
@@ -96,20 +98,28 @@ async function trace(
   }
   const program = (await debianProgram(caller, route, signal)) ?? caller.launcher
   if (program === undefined || needsRoot(program, survey)) return undefined
-  if (caller.account[0] === '0' && !(await belongsToRoot(program, host))) return undefined
-  const { command } = await traceLauncher({ ...host, program }, NO_EDITS)
+  const account = caller.account[0] === '0' ? await accountForRoot(program, host) : caller.account
+  if (account === undefined) return undefined
+  const { command } = await traceLauncher({ ...host, caller: { ...caller, account }, program }, NO_EDITS)
   return command && { program, command }
 }
 
-/** What `owner_account` in installation.sh prints if root owns all files. */
-const NO_OTHER_OWNER = '65534 65534'
+const OTHERS_READ = 0o004
+const SOURCES_FILE = /^[^#\n]*(?:^|[\s;&])(?:\.|source)\s/m
 
-/** The launcher of a server that runs as root is traced as root, so no other user may own its files. */
-async function belongsToRoot({ path }: Program, host: Omit<LauncherHost, 'program'>): Promise<boolean> {
+/**
+ * A prediction runs nothing as root. It uses the owner of the launcher's files, or else nobody. Undefined if that user
+ * may see less than root does.
+ */
+async function accountForRoot({ path }: Program, host: Omit<LauncherHost, 'program'>): Promise<Account | undefined> {
   const { caller, survey, route, signal } = host
+  const isOpen = (file: RemoteFile): boolean =>
+    ((survey.paths.get(file.path)?.mode ?? 0) & OTHERS_READ) !== 0 && !SOURCES_FILE.test(file.content)
   const directory = caller.environment(NO_EDITS).ZOOCFGDIR ?? posix.dirname(survey.files.config!.path)
+  if (!survey.launchers.every(isOpen) || !isOpenToOthers(directory, survey)) return undefined
   const lines = [installationLibrary(), `section owner; ${call('owner_account', path, directory)}`]
-  return (await askHost(route, lines, { signal })).lines('owner')[0] === NO_OTHER_OWNER
+  const [uid, ...groups] = (await askHost(route, lines, { signal })).text('owner')?.match(/\d+/g) ?? []
+  return uid === undefined ? undefined : [uid, groups[0] ?? uid, groups.join(',')]
 }
 
 /** Some sites put a script in the place of Java, which adds flags of its own. */

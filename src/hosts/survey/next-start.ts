@@ -131,3 +131,13 @@ function dynamicOf(path: string, { files: { dynamic }, process }: Survey): Prope
   const bytes = bytesOf(dynamic)
   return bytes === undefined ? undefined : parseProperties(bytes)
 }
+
+const OTHERS_SEARCH = 0o001
+
+/** Whether neither the directory nor one above it is known to keep other users out. */
+export function isOpenToOthers(directory: string, survey: Survey): boolean {
+  const mode = survey.paths.get(directory)?.mode
+  if (mode !== undefined && (mode & OTHERS_SEARCH) === 0) return false
+  const parent = posix.dirname(directory)
+  return parent === directory || isOpenToOthers(parent, survey)
+}

@@ -92,15 +92,15 @@ describeInFull('the flags of the next start', () => {
     await run(ensemble, `${repair} --accept jvm-flags --dry-run`)
   })
 
-  test("of a server that runs as root are unknown if another user owns the launcher's files", TIMEOUT, async () => {
+  test('of a server that runs as root are predicted by another user', TIMEOUT, async () => {
     const prepare = (host) => host.must("sed -i '/^User=/d; /^Group=/d' /etc/systemd/system/zk.service")
     await using ensemble = await deployLayout('forking', { members: 1, prepare })
     const host = ensemble.host(1)
     await host.must("echo '[ $UID != 0 ] || : >/root/sourced' >>/opt/zookeeper/conf/java.env")
-    expect((await run(ensemble, `${RESTART} --dry-run`)).plan.notes.join('\n')).not.toMatch(PASSED)
-    expect(host.has('/root/sourced')).toBe(false)
-    await host.must('chown -R root: /opt/apache-zookeeper-bin')
     await expectSameFlags(ensemble)
+    expect(host.has('/root/sourced')).toBe(false)
+    await host.must('chown -R root: /opt/apache-zookeeper-bin; rm /opt/zookeeper/conf/java.env')
+    await expectLoss(ensemble)
   })
 
   test('are unknown, and refuse nothing, if a wrapper script computes them', TIMEOUT, async () => {
