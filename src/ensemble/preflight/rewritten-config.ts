@@ -21,5 +21,5 @@ export function exposureWarning(id: number, { survey, config }: NextStart): stri
   const losesPrivacy = (mode & OTHERS_READ) === 0 && (umask & OTHERS_READ) === 0
   if (!losesPrivacy || !isOpenToOthers(directory, survey)) return undefined
   const problem = `server ${id} will rewrite ${config.file} with umask ${umask.toString(8).padStart(4, '0')}, so that all users can read ${secretKeys.join(', ')}`
-  return `${problem}. First run on its host: ${call('sudo', 'chmod', 'o-rwx', directory)}`
+  return `${problem}. First run on its host, and on a new host that has this directory: ${call('sudo', 'chmod', 'o-rwx', directory)}`
 }

@@ -31,7 +31,7 @@ describeInFull('a secret in a private zoo.cfg', () => {
     await ensemble.addHost(4)
     const add = 'add server.4=zk4:2888:3888:observer --install'
     const [{ message }] = await warningsOf(`${add} --dry-run`)
-    for (const id of ids) await ensemble.host(id).must(/sudo chmod [^;]+/.exec(message)![0])
+    for (const id of [...ids, 4]) await ensemble.host(id).must(/sudo chmod [^;]+/.exec(message)![0])
     expect(await warningsOf(`${add} --execute`)).toEqual([])
     expect(await Promise.all([...ids, 4].map(isPublic))).toEqual([false, false, false, false])
   })
