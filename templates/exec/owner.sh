@@ -26,9 +26,11 @@ enter() {
     name=${path%%/*}
     after=${path#"$name"}
     if [ -h "./$name" ]; then
-      # The link must be the same before and after it is read.
-      link=$(stat -c "%u %i %z" "./$name") && target=$(readlink "./$name") || return
+      link=$(stat -c "%u %i %z" "./$name") || return
       [ "${link%% *}" = 0 ] || break
+      # The link must be the same before and after it is read. A rename shows in its change time once the clock has ticked.
+      case $(holder_of .) in "0 "*) ;; *) sleep 0.02 || sleep 1 || return ;; esac
+      target=$(readlink "./$name") || return
       [ "$(stat -c "%u %i %z" "./$name")" = "$link" ] && [ $((links += 1)) -le 40 ] || unsteady "$1" || return
       case $target in /*) cd / || return ;; esac
       path=$target$after

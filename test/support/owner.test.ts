@@ -1,7 +1,7 @@
 /* Root changes files in the directories of other users. The races are tested in test/canary/. */
 import * as fs from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { asOwner } from '../../src/support/owner/as-owner.ts'
 import { controlOf, realPathForWrite } from '../../src/support/owner/control.ts'
 import * as owner from '../../src/support/owner/fs.ts'
@@ -45,7 +45,6 @@ describe.skipIf(process.getuid?.() !== 0)('root in the directory of another user
     ['a missing path of root', [`data/link>canary/new/deeper ${SERVER}`]],
     ['a third user', [`other/ ${OTHER}`, `data/link>other ${SERVER}`]],
     ['a link of root', ['conf>canary 0', `data/link>conf ${SERVER}`]],
-    ['root, under a name that the user can choose', ['data/link>canary 0']],
   ])('refuses a link to %s', async (_, entries) => {
     const at = tree(...entries)
     expect(() => realPathForWrite(at('data/link'))).toThrow(REFUSED)
@@ -62,6 +61,17 @@ describe.skipIf(process.getuid?.() !== 0)('root in the directory of another user
     await owner.makeDirectories(at('current/log/a/b'))
     await (await owner.createFile(at('current/log/a/b/file'), 0o600)).close()
     expect(['disk/a', 'disk/a/b', 'disk/a/b/file'].map(at).map(uidOf)).toEqual([SERVER, SERVER, SERVER])
+  })
+
+  test("follows a link of root in a user's directory, unless it has just been renamed", async () => {
+    const at = tree('data/link>canary 0')
+    const age = (ms) => vi.spyOn(Date, 'now').mockReturnValue(fs.lstatSync(at('data/link')).ctimeMs + ms)
+    using clock = age(1)
+    expect(() => realPathForWrite(at('data/link'))).toThrow(REFUSED)
+    clock.mockRestore()
+    using _later = age(1000)
+    await (await owner.createFile(at('data/link/new'), 0o644)).close()
+    expect(fs.readdirSync(at('canary'))).toEqual(['file', 'new'])
   })
 
   test('is the owner for one call, even if that fails', async () => {

@@ -1,12 +1,14 @@
 /* Answers who controls a path: who could make it lead to another file. */
 
-import { constants, lstatSync, readlinkSync, type Stats } from 'node:fs'
-import { dirname, isAbsolute, join } from 'node:path'
+import { closeSync, constants, lstatSync, openSync, readlinkSync, type Stats } from 'node:fs'
+import { basename, dirname, isAbsolute, join } from 'node:path'
 import { attempt, ZkopsError } from '../errors.ts'
 
 /** The limit of Linux. */
 const MAX_LINKS = 40
 const STICKY = 0o1000
+/** Twice the coarsest step of the kernel's file times. */
+const CLOCK_TICK_MS = 20
 
 export type Owner = Pick<Stats, 'uid' | 'gid'>
 
@@ -59,15 +61,36 @@ export function controlOf(path: string): Control {
   }
 
   function follow(link: string, entry: Stats): string {
-    const target = walk(dirname(link), attempt(() => readlinkSync(link)) ?? '')
-    // The owner of a directory can give any name to a link that root has made there.
-    const uid = entry.uid || (entryOf(dirname(link))?.uid ?? 0)
+    const directoryUid = entryOf(dirname(link))?.uid ?? 0
+    const rootsText = entry.uid === 0 && directoryUid !== 0 ? textOfRootsLink(link) : undefined
+    const target = walk(dirname(link), rootsText ?? attempt(() => readlinkSync(link)) ?? '')
+    const uid = rootsText === undefined ? entry.uid || directoryUid : 0
     if (uid !== 0 && !belongsTo(uid, target)) strayLink ??= { path: link, uid, target }
     return target
   }
 
   const realPath = walk('/', isAbsolute(path) ? path : `${process.cwd()}/${path}`)
   return { realPath, stats: entryOf(realPath), users, isShared, strayLink }
+}
+
+/**
+ * Reads a link of root in another user's directory. Undefined if that user may have exchanged it meanwhile. The directory
+ * is held open, and a rename shows in the link's change time, provided that this is older than a tick of the clock.
+ */
+function textOfRootsLink(link: string): string | undefined {
+  return attempt(() => {
+    const descriptor = openSync(dirname(link), constants.O_RDONLY | constants.O_DIRECTORY)
+    try {
+      const path = `/proc/self/fd/${descriptor}/${basename(link)}`
+      const before = lstatSync(path)
+      if (before.uid !== 0 || Date.now() - before.ctimeMs < CLOCK_TICK_MS) return undefined
+      const text = readlinkSync(path)
+      const after = lstatSync(path)
+      return after.ino === before.ino && after.ctimeMs === before.ctimeMs ? text : undefined
+    } finally {
+      closeSync(descriptor)
+    }
+  })
 }
 
 /** Whether the user owns the entry at the real path, or the directory in which it is or would be created. */
