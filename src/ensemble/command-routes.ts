@@ -22,7 +22,7 @@ export interface ExecutorOptions {
 }
 
 /** One way in which a change addresses a member: its `exec`, or a command that runs on this machine. */
-export interface Route {
+export interface CommandRoute {
   readonly member: ActionMember
   /** The command as written in the inventory or in --exec. */
   readonly template: string
@@ -42,7 +42,7 @@ export const CONTAINER_TOOL = /(^|[\s/])(kubectl|oc|docker|docker-compose|podman
 export const entersContainer = (exec: string | null): boolean =>
   exec !== null && CONTAINER_TOOL.test(exec) && /\sexec\s/.test(exec)
 
-export function commandRoutesOf(member: ActionMember, options: ExecutorOptions): readonly Route[] {
+export function commandRoutesOf(member: ActionMember, options: ExecutorOptions): readonly CommandRoute[] {
   const { exec, values } = options.actions.executor(member, options.purpose)
   if (exec === null) return podRoutes(member, [], options)
   const execWords = throughExec('', exec, values).args
@@ -54,7 +54,7 @@ function execRoute(
   exec: string,
   execWords: readonly string[],
   { actions, purpose, signal }: ExecutorOptions,
-): Route {
+): CommandRoute {
   const { values, commands, overridden } = actions.executor(member, purpose)
   // Without written commands, a restart uses the host's supervisor through exec. A member that is down needs no stop.
   const runsDerivedCommand = commands.length === 0 && purpose === 'restart' && !entersContainer(exec)
@@ -79,9 +79,9 @@ function podRoutes(
   member: ActionMember,
   execWords: readonly string[],
   { actions, members, purpose, signal }: ExecutorOptions,
-): readonly Route[] {
+): readonly CommandRoute[] {
   const { exec, values, commands, overridden } = actions.executor(member, purpose)
-  const routes: Route[] = []
+  const routes: CommandRoute[] = []
   const hosts = members.map((peer) => actions.executor(peer, purpose).values)
   for (const command of commands.filter(({ where }) => where === 'here' || exec === null)) {
     const podCommand = podCommandOf(memberCommand(command, null, values).text)

@@ -7,7 +7,7 @@
 import { type Refusal, refusal } from '../support/change.ts'
 import type { CodeName } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
-import { commandRoutesOf, type ExecutorOptions, type Route } from './command-routes.ts'
+import { type CommandRoute, commandRoutesOf, type ExecutorOptions } from './command-routes.ts'
 import { executorFinding } from './executor-findings.ts'
 import type { Probe } from './probe-executor.ts'
 
@@ -19,16 +19,16 @@ export interface Judgement {
 const RISK = 'unverified-executor'
 const POD_HINT = 'StatefulSet pods are numbered from 0: use {pod} or {ordinal}, not {id}.'
 
-const usesKubernetes = ({ template }: Route): boolean => /\b(kubectl|oc)\s/.test(template)
+const usesKubernetes = ({ template }: CommandRoute): boolean => /\b(kubectl|oc)\s/.test(template)
 
-const podAdvice = (route: Route): string =>
+const podAdvice = (route: CommandRoute): string =>
   usesKubernetes(route) && route.template.includes('{id}') ? ` ${POD_HINT}` : ''
 
-function refuse({ member }: Route, code: CodeName<'refused'>, why: string): Judgement {
+function refuse({ member }: CommandRoute, code: CodeName<'refused'>, why: string): Judgement {
   return { refused: refusal(code, why, { server: member.id }), findings: [] }
 }
 
-export async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judgement> {
+export async function judgeRoute(route: CommandRoute, options: ExecutorOptions): Promise<Judgement> {
   const { member, subject, required } = route
   const result = await route.probe()
   if (result.state === 'broken') return refuse(route, 'executor', result.detail)
@@ -54,7 +54,12 @@ export async function judgeRoute(route: Route, options: ExecutorOptions): Promis
 }
 
 /** For a route that is not known to be wrong: passes it if it is verified, and warns if it is likely or accepted. */
-function judgeIdentity(route: Route, result: Probe, peers: readonly Probe[], options: ExecutorOptions): Judgement {
+function judgeIdentity(
+  route: CommandRoute,
+  result: Probe,
+  peers: readonly Probe[],
+  options: ExecutorOptions,
+): Judgement {
   const { member, subject, plausible } = route
   const unverifiedPeer = peers.find(({ state }) => state !== 'verified' && state !== 'inferred')
   // An only server needs no myid, and shares its host with no other member.
@@ -78,7 +83,10 @@ function judgeIdentity(route: Route, result: Probe, peers: readonly Probe[], opt
   )
 }
 
-function probePeers({ template }: Route, options: ExecutorOptions): Promise<(Probe & Pick<Route, 'subject'>)[]> {
+function probePeers(
+  { template }: CommandRoute,
+  options: ExecutorOptions,
+): Promise<(Probe & Pick<CommandRoute, 'subject'>)[]> {
   const routes = options.members.filter(({ up }) => up).flatMap((member) => commandRoutesOf(member, options))
   const matchingRoutes = routes.filter((route) => route.template === template)
   return Promise.all(matchingRoutes.map(async ({ subject, probe }) => ({ subject, ...(await probe()) })))

@@ -6,7 +6,7 @@
 
 import type { Unit } from '../installation/model.ts'
 import { chooseSupervisor } from '../supervisor/choose.ts'
-import type { Route } from '../supervisor/command.ts'
+import type { HostRoute } from '../supervisor/command.ts'
 import { launchOfRunning, notedLaunch } from '../supervisor/script-launch.ts'
 import type { Survey } from '../survey/model.ts'
 import type { Texts } from './launcher.ts'
@@ -26,7 +26,7 @@ export interface Caller extends ServiceCommand {
 }
 
 /** Returns the caller, or an obstacle: the reason why it is unknown. Throws the failures of `exec`. */
-export async function callerOf(survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | Obstacle> {
+export async function callerOf(survey: Survey, route: HostRoute, signal: AbortSignal): Promise<Caller | Obstacle> {
   const isRunning = survey.process !== undefined
   const choice = chooseSupervisor(survey.installation!, isRunning)
   if (choice.kind === 'systemd') return unitCaller(choice.unit, survey, route, signal)
@@ -35,7 +35,7 @@ export async function callerOf(survey: Survey, route: Route, signal: AbortSignal
 }
 
 /** Without a service, the facts come from the running process, or else from the note of its last launch. */
-export async function shellCaller(survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | Obstacle> {
+export async function shellCaller(survey: Survey, route: HostRoute, signal: AbortSignal): Promise<Caller | Obstacle> {
   const isRunning = survey.process !== undefined
   const launch = isRunning
     ? await launchOfRunning(survey, route, signal)
@@ -50,7 +50,12 @@ export async function shellCaller(survey: Survey, route: Route, signal: AbortSig
   return { account: [uid, gid, groups], cwd, unit: undefined, initScript: undefined, environment: () => variables }
 }
 
-async function unitCaller(unit: Unit, survey: Survey, route: Route, signal: AbortSignal): Promise<Caller | Obstacle> {
+async function unitCaller(
+  unit: Unit,
+  survey: Survey,
+  route: HostRoute,
+  signal: AbortSignal,
+): Promise<Caller | Obstacle> {
   const service = await queryService(unit.name, survey, route, signal)
   if (isObstacle(service)) return service
   const files = await readUnitFiles(unit, route, signal)
@@ -69,7 +74,7 @@ export async function loadedCaller(
   name: string,
   program: string,
   survey: Survey,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<Caller | Obstacle> {
   const service = await queryService(name, survey, route, signal)

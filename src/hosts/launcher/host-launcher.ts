@@ -4,7 +4,7 @@
  */
 
 import { posix } from 'node:path'
-import type { Route } from '../supervisor/command.ts'
+import type { HostRoute } from '../supervisor/command.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Caller, callerOf } from './caller.ts'
 import type { Carrier, FlagFile, FlagLauncher } from './launcher.ts'
@@ -21,7 +21,7 @@ const DEBIAN_FILE = /^\/etc\/default\/zookeeper$|^\/etc\/zookeeper\/.*\/environm
 /** Throws the failures of `exec`. */
 export async function hostLauncher(
   survey: Survey,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<FlagLauncher | Obstacle> {
   const caller = await callerOf(survey, route, signal)
@@ -82,7 +82,7 @@ async function withOtherReaders(
 async function programOf(
   caller: Caller,
   survey: Survey,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<Program | undefined> {
   const { unit } = caller
@@ -95,7 +95,7 @@ async function programOf(
 /** Undefined unless the caller is the init script of Debian's package, which calls Java itself. */
 export async function debianProgram(
   { initScript }: Caller,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<Program | undefined> {
   const script = initScript === undefined ? null : await readText(route, initScript, signal)

@@ -6,7 +6,7 @@
 import { posix } from 'node:path'
 import { packagedScript } from '../../net/remote/script.ts'
 import { call } from '../../support/shell-words.ts'
-import type { Route } from '../supervisor/command.ts'
+import type { HostRoute } from '../supervisor/command.ts'
 import { askHost } from '../supervisor/host.ts'
 import { withEnvironment } from '../survey/flags.ts'
 import type { Survey } from '../survey/model.ts'
@@ -25,7 +25,7 @@ export interface LauncherHost {
   readonly program: Program
   readonly caller: Caller
   readonly survey: Survey
-  readonly route: Route
+  readonly route: HostRoute
   readonly signal: AbortSignal
 }
 

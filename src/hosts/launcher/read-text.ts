@@ -2,13 +2,13 @@
 
 import { ZkopsError } from '../../support/errors.ts'
 import { memberHost } from '../member-host.ts'
-import type { Route } from '../supervisor/command.ts'
+import type { HostRoute } from '../supervisor/command.ts'
 
 /** The user of `exec` may not read a file. */
 export class DeniedRead extends ZkopsError {}
 
 /** Null if the file is missing. Throws `stopped.command` and `refused.executor`. */
-export async function readText({ executor }: Route, path: string, signal: AbortSignal): Promise<string | null> {
+export async function readText({ executor }: HostRoute, path: string, signal: AbortSignal): Promise<string | null> {
   const bytes = await memberHost(executor.exec, executor, signal).read(path)
   if (bytes === 'missing') return null
   if (bytes !== 'denied') return bytes.toString('latin1')

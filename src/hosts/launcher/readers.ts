@@ -14,7 +14,7 @@ import { HOST, InstallationRecord } from '../../datadir/installation/record.ts'
 import { installationLibrary } from '../../datadir/installation/script.ts'
 import { packagedScript } from '../../net/remote/script.ts'
 import { call } from '../../support/shell-words.ts'
-import type { Route } from '../supervisor/command.ts'
+import type { HostRoute } from '../supervisor/command.ts'
 import { askHost } from '../supervisor/host.ts'
 import type { Survey } from '../survey/model.ts'
 
@@ -24,7 +24,7 @@ const SELF = 'self'
 export async function otherReaders(
   paths: readonly string[],
   { files, process, installation }: Survey,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   // These functions need the file name patterns that service.sh turns off.

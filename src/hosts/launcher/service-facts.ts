@@ -8,7 +8,7 @@ import { call } from '../../support/shell-words.ts'
 import type { Launcher } from '../installation/model.ts'
 import { launcherAt } from '../installation/parse.ts'
 import type { HostOutput } from '../run-script.ts'
-import type { Route } from '../supervisor/command.ts'
+import type { HostRoute } from '../supervisor/command.ts'
 import { askHost } from '../supervisor/host.ts'
 import type { Survey } from '../survey/model.ts'
 import type { Obstacle } from './launcher.ts'
@@ -41,7 +41,7 @@ interface ServiceFacts {
 export async function queryService(
   name: string,
   survey: Survey,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<ServiceFacts | Obstacle> {
   const output = await askHost(route, serviceScript(name, survey), { signal })

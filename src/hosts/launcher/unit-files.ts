@@ -5,7 +5,7 @@
 
 import { posix } from 'node:path'
 import type { Unit } from '../installation/model.ts'
-import type { Route } from '../supervisor/command.ts'
+import type { HostRoute } from '../supervisor/command.ts'
 import type { FlagFile } from './launcher.ts'
 import { readText } from './read-text.ts'
 import { dropInOf, type UnitFiles } from './service.ts'
@@ -16,7 +16,7 @@ type UnreadFile = Omit<FlagFile, 'text'>
 const UNEDITABLE_ENVIRONMENT = /[*?]|^\/etc\/environment$|^\/run\//
 
 /** Missing files are left out, except for the drop-in of zkops, which an edit may create. */
-export async function readUnitFiles(unit: Unit, route: Route, signal: AbortSignal): Promise<UnitFiles> {
+export async function readUnitFiles(unit: Unit, route: HostRoute, signal: AbortSignal): Promise<UnitFiles> {
   const { name, environmentFiles } = unit
   const candidates = [
     ...definitionPaths(unit).map((path) => describeDefinition(name, path)),

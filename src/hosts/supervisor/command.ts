@@ -8,7 +8,7 @@ import type { MemberAction, Verb } from './model.ts'
 import { resetFailedCommand } from './systemctl.ts'
 
 /** The member that commands act on, and the time limit of each. */
-export interface Route {
+export interface HostRoute {
   readonly executor: Executor
   readonly timeoutMs: number
 }
@@ -28,7 +28,7 @@ const HINT_LINES = 3
  * A systemd unit that has reached its start limit refuses manual starts too, and systemctl then reports the last exit
  * instead of the limit. The limit is reset only after a failed start, because sudo may not allow that.
  */
-export function commandAction(verb: Verb, written: ServerCommand, { executor, timeoutMs }: Route): MemberAction {
+export function commandAction(verb: Verb, written: ServerCommand, { executor, timeoutMs }: HostRoute): MemberAction {
   const resolveCommand = (text: string): MemberCommand =>
     memberCommand({ ...written, command: text }, executor.exec, executor)
   const command = resolveCommand(written.command)
@@ -80,7 +80,7 @@ function isCutShort({ exitCode, output }: CommandResult): boolean {
 }
 
 /** The action for a command that zkops has derived. Unlike `commandAction`, it does not expand placeholders. */
-export function derivedAction(verb: Verb, command: MemberCommand, route: Route): MemberAction {
+export function derivedAction(verb: Verb, command: MemberCommand, route: HostRoute): MemberAction {
   const { timeoutMs } = route
   return {
     verb,

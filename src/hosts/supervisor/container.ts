@@ -5,7 +5,7 @@ import type { InspectedContainer } from '../../net/platform/container-state.ts'
 import { podHold } from '../../net/platform/pod-set.ts'
 import { inspect, isStopped } from '../../net/platform/stopped.ts'
 import { nullOnFailure } from '../../support/errors.ts'
-import { derivedAction, type Route, wrapped } from './command.ts'
+import { derivedAction, type HostRoute, wrapped } from './command.ts'
 import { type Actions, type ServiceState, type Sighting, type Supervisor, UNOBSERVED } from './model.ts'
 import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
 import { leavesToHost } from './written.ts'
@@ -98,7 +98,11 @@ export function containerStateOf(
 }
 
 /** Adds `state`, and makes each start and restart record the inspection that `state` compares with. */
-function withState(container: Container, actions: Actions, { executor }: Route): Actions & Pick<Supervisor, 'state'> {
+function withState(
+  container: Container,
+  actions: Actions,
+  { executor }: HostRoute,
+): Actions & Pick<Supervisor, 'state'> {
   let beforeStart: InspectedContainer | undefined
   let firstAfterStart: InspectedContainer | undefined
   const tryInspect = async (signal: AbortSignal) => (await inspect(executor, signal).catch(nullOnFailure))?.inspected

@@ -3,7 +3,7 @@ import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
-import { commandAction, type Route, wrapped } from './command.ts'
+import { commandAction, type HostRoute, wrapped } from './command.ts'
 import { askHost, changeService } from './host.ts'
 import type { Actions, Supervisor } from './model.ts'
 import { startOthersCommand } from './systemctl.ts'
@@ -31,7 +31,7 @@ export function withDependents(
   { name, dependents }: UnitFacts,
   actions: Actions,
   command: ServerCommand,
-  route: Route,
+  route: HostRoute,
 ): Actions & Pick<Supervisor, 'settle'> {
   const list = dependents.join(', ')
   const findNote = call('find_note', 'units', name)
@@ -75,7 +75,7 @@ export function withDependents(
   }
 }
 
-function dependentError(units: readonly string[], { executor: { id } }: Route): ZkopsError {
+function dependentError(units: readonly string[], { executor: { id } }: HostRoute): ZkopsError {
   return new ZkopsError('stopped.dependent', `server ${id} serves, but ${units.join(' and ')} does not run again`, {
     hint: `On its host, run: ${call('systemctl', 'status', ...units)}`,
   })

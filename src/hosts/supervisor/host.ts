@@ -1,11 +1,11 @@
 /* Calls the functions of templates/exec/service.sh on a member's host. */
 import { packagedScript } from '../../net/remote/script.ts'
 import { changeHost, type HostOptions, type HostOutput, queryHost } from '../run-script.ts'
-import type { Route } from './command.ts'
+import type { HostRoute } from './command.ts'
 
 /** Throws the failures of `exec`. */
 export function askHost(
-  { executor }: Pick<Route, 'executor'>,
+  { executor }: Pick<HostRoute, 'executor'>,
   lines: readonly string[],
   options: HostOptions,
 ): Promise<HostOutput> {
@@ -14,7 +14,7 @@ export function askHost(
 
 /** Throws `stopped.command` if the last line fails. `action` names the step in that error. */
 export async function changeService(
-  { executor, timeoutMs }: Route,
+  { executor, timeoutMs }: HostRoute,
   action: string,
   lines: readonly string[],
   options: HostOptions,

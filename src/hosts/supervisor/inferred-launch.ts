@@ -11,7 +11,7 @@ import type { Launcher } from '../installation/model.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Environment, parseEnvironment } from './caller-environment.ts'
-import type { Route } from './command.ts'
+import type { HostRoute } from './command.ts'
 import { askHost } from './host.ts'
 import { accountIn, DEFAULT_UMASK, type ScriptLaunch } from './script-launch.ts'
 
@@ -25,7 +25,7 @@ export async function launchOfStopped(
   launcher: Launcher,
   survey: Survey,
   peers: readonly Survey[],
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<ScriptLaunch | string> {
   const config = survey.files.config?.path

@@ -3,7 +3,7 @@ import { nullOnFailure } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { PidFile } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
-import { type Route, wrapped } from './command.ts'
+import { type HostRoute, wrapped } from './command.ts'
 import { changeService } from './host.ts'
 import type { Actions, MemberAction } from './model.ts'
 
@@ -22,7 +22,7 @@ export function withPidFileGuard(
   actions: Actions,
   pidFile: PidFile | undefined,
   isRequired: boolean,
-  route: Route,
+  route: HostRoute,
 ): Actions {
   if (pidFile === undefined) return actions
   const { path, pid } = pidFile

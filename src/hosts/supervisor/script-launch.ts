@@ -5,7 +5,7 @@ import { call } from '../../support/shell-words.ts'
 import type { HostOutput } from '../run-script.ts'
 import type { Survey } from '../survey/model.ts'
 import { callerEnvironment, type Environment, parseEnvironment } from './caller-environment.ts'
-import type { Route } from './command.ts'
+import type { HostRoute } from './command.ts'
 import { askHost } from './host.ts'
 
 /**
@@ -37,7 +37,7 @@ export const noteOf = (config: string): string => `find_note launch "$(${call('r
 /** A text says why the launch is unknown. Throws the failures of `exec`. */
 export async function launchOfRunning(
   survey: Survey,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<ScriptLaunch | string> {
   const { pid, cwd } = survey.process!
@@ -69,7 +69,7 @@ export function accountIn(output: HostOutput): Pick<ScriptLaunch, 'uid' | 'gid' 
 /** The launch of a server that zkops has stopped, and not started again. Throws the failures of `exec`. */
 export async function notedLaunch(
   config: string,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<ScriptLaunch | undefined> {
   const output = await askHost(route, [`${noteOf(config)}; section note; read_note | sed 1d`], { signal })

@@ -9,7 +9,7 @@ import { call } from '../../support/shell-words.ts'
 import type { Launcher } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 import { environmentText } from './caller-environment.ts'
-import type { Route } from './command.ts'
+import type { HostRoute } from './command.ts'
 import { askHost, changeService } from './host.ts'
 import type { Actions } from './model.ts'
 import { noteOf, type ScriptLaunch } from './script-launch.ts'
@@ -31,7 +31,7 @@ export function launcherCommand({ kind, path }: Launcher, { config, confDir }: S
 export async function scriptObstacle(
   launcher: Launcher,
   launch: ScriptLaunch,
-  route: Route,
+  route: HostRoute,
   signal: AbortSignal,
 ): Promise<Refusal | undefined> {
   const { uid, gid, groups, cwd, environment, confDir = `${posix.dirname(launcher.path)}/../conf` } = launch
@@ -55,7 +55,7 @@ export function scriptActions(
   launcher: Launcher,
   launch: ScriptLaunch,
   surveyNow: (signal: AbortSignal) => Promise<Survey>,
-  route: Route,
+  route: HostRoute,
 ): Actions {
   const { uid, gid, groups, cwd, umask, openFiles, environment, origin, borrowed = [] } = launch
   const command = launcherCommand(launcher, launch)

@@ -1,11 +1,11 @@
 /* The server whose supervisor is sought, and what the inventory says about it. */
 import type { Survey } from '../survey/model.ts'
 import { type SurveyOptions, surveyHost } from '../survey/survey.ts'
-import { commandAction, type Route } from './command.ts'
+import { commandAction, type HostRoute } from './command.ts'
 import type { Actions, Sighting } from './model.ts'
 import type { WrittenCommands } from './written.ts'
 
-export interface Subject extends Route {
+export interface Subject extends HostRoute {
   /** They identify the server on its host. */
   readonly locator: Pick<SurveyOptions, 'port' | 'dataDir' | 'dataLogDir'>
   readonly commands: WrittenCommands

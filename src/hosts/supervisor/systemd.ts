@@ -4,7 +4,7 @@ import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { call } from '../../support/shell-words.ts'
 import type { HostOutput } from '../run-script.ts'
-import { commandAction, type Route, wrapped } from './command.ts'
+import { commandAction, type HostRoute, wrapped } from './command.ts'
 import { askHost } from './host.ts'
 import type { Actions, MemberAction } from './model.ts'
 
@@ -26,7 +26,7 @@ export function parseUnitProperties(output: HostOutput): UnitProperties {
 
 /** Reads the facts of a unit from its host. `program` is the executable in ExecStart. Throws the failures of `exec`. */
 export async function examineUnit(
-  route: Route,
+  route: HostRoute,
   name: string,
   program: string | undefined,
   signal: AbortSignal,
@@ -60,7 +60,7 @@ export const systemctl = (...words: readonly string[]): ServerCommand => ({
   where: 'member',
 })
 
-export function unitActions({ name, dependents }: UnitFacts, route: Route): Actions {
+export function unitActions({ name, dependents }: UnitFacts, route: HostRoute): Actions {
   const action = (verb: MemberAction['verb'], ...options: string[]) =>
     commandAction(verb, systemctl(verb, ...options, name), route)
   const dependentsNote = `${dependents.join(', ')} keeps running, but its next start would start ${name} too`

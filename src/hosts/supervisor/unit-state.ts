@@ -7,7 +7,7 @@ import { REDACTED } from '../../config/disclosure.ts'
 import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { SUSPECT_NAME } from '../../support/secrets.ts'
 import { call } from '../../support/shell-words.ts'
-import { CutShortError, type Route, wrapped } from './command.ts'
+import { CutShortError, type HostRoute, wrapped } from './command.ts'
 import { askHost } from './host.ts'
 import type { Actions, ServiceState, Supervisor } from './model.ts'
 import { parseUnitProperties, type UnitFacts, type UnitProperties } from './systemd.ts'
@@ -36,7 +36,7 @@ export function unitStateOf(
 export function withUnitState(
   { name, properties }: UnitFacts,
   actions: Actions,
-  route: Route,
+  route: HostRoute,
 ): Actions & Pick<Supervisor, 'state'> {
   let beforeStart = properties
   let firstAfterStart: UnitProperties | undefined
@@ -73,12 +73,12 @@ export function withUnitState(
 }
 
 /** Empty if the host cannot be queried. */
-async function readProperties(route: Route, name: string, signal: AbortSignal): Promise<UnitProperties> {
+async function readProperties(route: HostRoute, name: string, signal: AbortSignal): Promise<UnitProperties> {
   const output = await askHost(route, [call('describe_unit', name)], { signal }).catch(nullOnFailure)
   return output === null ? {} : parseUnitProperties(output)
 }
 
-async function readStatusAndJournal(route: Route, name: string, signal: AbortSignal): Promise<string> {
+async function readStatusAndJournal(route: HostRoute, name: string, signal: AbortSignal): Promise<string> {
   const output = await askHost(route, [call('unit_report', name)], { signal }).catch(nullOnFailure)
   const journal = output?.lines('journal') ?? []
   const status = [`${name}:`, ...(output?.lines('report') ?? [])].join(' ')

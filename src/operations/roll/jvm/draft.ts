@@ -9,7 +9,7 @@ import { hostLauncher } from '../../../hosts/launcher/host-launcher.ts'
 import type { FlagLauncher } from '../../../hosts/launcher/launcher.ts'
 import { isObstacle, type Obstacle } from '../../../hosts/launcher/launcher.ts'
 import { DeniedRead, readText } from '../../../hosts/launcher/read-text.ts'
-import type { Route } from '../../../hosts/supervisor/command.ts'
+import type { HostRoute } from '../../../hosts/supervisor/command.ts'
 import type { Survey } from '../../../hosts/survey/model.ts'
 import { serverFiles } from '../../../sandbox/files.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
@@ -35,7 +35,7 @@ export interface PlannedFlags {
   readonly pid: number | undefined
 }
 
-export function routeOf(member: RollMember, { actions, waitMs }: RollEnv): Route {
+export function routeOf(member: RollMember, { actions, waitMs }: RollEnv): HostRoute {
   const { exec, values } = actions.executor(actionMember(member), 'restart')
   return { executor: { ...values, exec }, timeoutMs: waitMs }
 }
