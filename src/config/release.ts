@@ -1,4 +1,5 @@
 /* The ZooKeeper releases that zkops knows, and how they are parsed, listed and compared. */
+import { ZkopsError } from '../support/errors.ts'
 import { compareVersions, versionOf } from '../support/version.ts'
 
 /** The known release lines, oldest first, with the newest patch release of each. */
@@ -96,4 +97,13 @@ export function assumedVersions<Peers>(
 ): readonly string[] | Peers {
   const version = reportedVersion ?? inventoryVersion
   return version == null ? getPeerVersions() : [version]
+}
+
+/** Parses a release such as `3.8` or `3.8.6`. Undefined selects the default release line. Throws `usage`. */
+export function releaseFor(zookeeper: string | undefined): Release {
+  const release = releaseOf(zookeeper ?? DEFAULT_RELEASE_LINE)
+  if (release !== undefined) return release
+  throw new ZkopsError('usage', `invalid ZooKeeper release "${zookeeper}": expected ${KNOWN_RELEASES}`, {
+    hint: `For example: ${RELEASE_LINES.join(', ')}, or 3.8.6.`,
+  })
 }

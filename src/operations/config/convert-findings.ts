@@ -6,11 +6,10 @@ import type { Layout } from '../../config/convert/members.ts'
 import { keysOf } from '../../config/file-membership.ts'
 import { keySpec } from '../../config/keys/table.ts'
 import { configuredKeys, displaySettingValue, type Member, settingOf } from '../../config/member.ts'
-import { isSince, RELEASE_LINES, type Release, releasesIn } from '../../config/release.ts'
+import { isSince, RELEASE_LINES, type Release, releaseFor, releasesIn } from '../../config/release.ts'
 import { changesBetween } from '../../config/upgrade/changes.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
-import { releaseFor } from './lint.ts'
 
 export interface Converted {
   readonly member: Member

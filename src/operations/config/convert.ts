@@ -16,12 +16,12 @@ import { rollingOrder } from '../../config/convert/order.ts'
 import { configsAt, readConfig } from '../../config/files/read-member.ts'
 import { displaySettingValue, type Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
+import { releaseFor } from '../../config/release.ts'
 import { refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { draftsOf, textOf } from './convert-drafts.ts'
 import { type Converted, findingsOf, releaseFindings } from './convert-findings.ts'
 import { conversionRefusal } from './convert-refusal.ts'
-import { releaseFor } from './lint.ts'
 
 export interface ConvertOptions {
   readonly path: string

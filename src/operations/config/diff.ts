@@ -11,7 +11,7 @@ import {
 import type { LazyTarget, TargetServer } from '../../config/inventory/target.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import type { Release } from '../../config/release.ts'
-import { releaseFor } from './lint.ts'
+import { releaseFor } from '../../config/release.ts'
 import type { LiveQuery } from './live.ts'
 
 export type { Difference, Side }

@@ -6,10 +6,9 @@ import { readMember, requireSettings } from '../../config/files/read-member.ts'
 import { aliasOf, defaultOf, isReadBy, KEYS, keySpec, propertyOf } from '../../config/keys/table.ts'
 import type { KeySpec } from '../../config/keys/types.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
-import { RELEASE_LINES, releaseOf } from '../../config/release.ts'
+import { RELEASE_LINES, releaseFor, releaseOf } from '../../config/release.ts'
 import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { releaseFor } from './lint.ts'
 
 export type { EffectiveValue }
 

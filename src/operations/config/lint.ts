@@ -14,16 +14,8 @@ import { resolveForServer } from '../../config/files/names.ts'
 import { configsAt } from '../../config/files/read-member.ts'
 import type { Member } from '../../config/member.ts'
 import { assumeRelease, inferRelease } from '../../config/newer-release.ts'
-import {
-  DEFAULT_RELEASE_LINE,
-  KNOWN_RELEASES,
-  nearestRelease,
-  RELEASE_LINES,
-  type Release,
-  releaseOf,
-} from '../../config/release.ts'
+import { nearestRelease, RELEASE_LINES, type Release, releaseFor, releaseOf } from '../../config/release.ts'
 import { predictVerdict, type Verdict } from '../../config/verdict/verdict.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { mergeConsequences } from './consequences.ts'
 import { type LoadedFiles, type LoadOptions, loadFiles } from './lint-files.ts'
@@ -140,15 +132,6 @@ async function compareWithRunning(
   if (live === undefined || members.length === 0) return undefined
   const { compareLive } = await import('./live.ts')
   return compareLive(members, live, signal)
-}
-
-/** Parses a release such as `3.8` or `3.8.6`. Undefined selects the default release line. Throws `usage`. */
-export function releaseFor(zookeeper: string | undefined): Release {
-  const release = releaseOf(zookeeper ?? DEFAULT_RELEASE_LINE)
-  if (release !== undefined) return release
-  throw new ZkopsError('usage', `invalid ZooKeeper release "${zookeeper}": expected ${KNOWN_RELEASES}`, {
-    hint: `For example: ${RELEASE_LINES.join(', ')}, or 3.8.6.`,
-  })
 }
 
 /** Returns each member's verdict by release. The host names that the parser needs are resolved in one batch. */

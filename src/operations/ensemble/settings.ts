@@ -3,10 +3,10 @@
 import { type EffectiveValue, effectiveValues } from '../../config/effective.ts'
 import { asLazy } from '../../config/inventory/target.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
+import { releaseFor } from '../../config/release.ts'
 import { suggestionFor } from '../../support/did-you-mean.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { releaseFor } from '../config/lint.ts'
 import { memberConfigs } from '../config/member-configs.ts'
 import { type MetricsOptions, nameFilter } from './metrics.ts'
 

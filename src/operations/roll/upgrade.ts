@@ -10,11 +10,10 @@
  */
 
 import { votersIn } from '../../change/restart/view.ts'
-import { isNewerLine, nearestRelease, releaseOf } from '../../config/release.ts'
+import { isNewerLine, nearestRelease, releaseFor, releaseOf } from '../../config/release.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { versionOf } from '../../support/version.ts'
-import { releaseFor } from '../config/lint.ts'
 import { judgeUpgrade } from './upgrade-checks.ts'
 import { inventoryUpdate, releaseCheck, runsVersion } from './upgrade-result.ts'
 import { sandboxPhase } from './upgrade-sandbox.ts'

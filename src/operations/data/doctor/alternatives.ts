@@ -3,10 +3,9 @@
  * each outcome is reported as an alternative, and the release or role as an unknown fact that the user must supply.
  */
 
-import { type Release, releaseRanges } from '../../../config/release.ts'
+import { type Release, releaseFor, releaseRanges } from '../../../config/release.ts'
 import type { Unknown } from '../../../datadir/resolve/fact.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import { releaseFor } from '../../config/lint.ts'
 import type { Alternative, Trial, Trials } from './trials.ts'
 
 export type Outcome = Omit<Alternative, 'servers'>

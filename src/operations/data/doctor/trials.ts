@@ -1,7 +1,7 @@
 /* Simulates a start for each release and role that the server may have. */
 
 import { SWAPS_DIRECTORIES } from '../../../config/patch-releases.ts'
-import { type Release, releasesIn } from '../../../config/release.ts'
+import { type Release, releaseFor, releasesIn } from '../../../config/release.ts'
 import type { Unknown } from '../../../datadir/resolve/fact.ts'
 import { assumedReleaseLine } from '../../../datadir/resolve/releases.ts'
 import { type ServerFacts, systemProperties } from '../../../datadir/resolve/server.ts'
@@ -11,7 +11,6 @@ import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import { findServerPaths, type ServerPathOptions, type ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { type LoaderSettings, loaderSettings, type Role } from '../../../datadir/startup/settings.ts'
-import { releaseFor } from '../../config/lint.ts'
 import type { Outcome, ReleaseOutcome } from './alternatives.ts'
 import {
   compareOutcomes,
