@@ -18,7 +18,7 @@ import { selectTargetSource } from './select.ts'
 /** The flags that stand for the default input. */
 export type DefaultInput = Selector & { readonly member?: number; readonly config?: string } & ServerUid
 
-export interface ServerUid {
+interface ServerUid {
   /** The user, other than root, whose process or home directory has supplied `config`. */
   readonly serverUid?: number | undefined
 }

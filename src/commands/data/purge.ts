@@ -7,10 +7,9 @@ import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { HOLD } from '../../cli/flags/hold.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
 import { MEMBER_TARGET, memberFilesRequest } from '../../cli/flags/member-change.ts'
-import { type PurgeChange, planPurge } from '../../operations/data/purge.ts'
+import { type PurgeChange, type PurgeOptions, planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 import { nullOnFailure } from '../../support/errors.ts'
-import type { ServerUid } from '../../target/default-input.ts'
 
 export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
@@ -47,7 +46,7 @@ export default class DataPurge extends ChangeCommand {
       keep: flags.keep,
       keepForMs: flags['keep-for'],
       hasDefaultRetention,
-      serverUid: (flags as ServerUid).serverUid,
+      serverUid: (flags as Pick<PurgeOptions, 'serverUid'>).serverUid,
       ...this.input(flags),
     }
 
