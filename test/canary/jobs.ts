@@ -12,19 +12,7 @@ export const WRITES_NO_FILE = /^(roll (restart|upgrade)|reconfig (remove|role|ad
 
 const STANDALONE = { servers: 1 }
 
-const UNDO_RESTORE = RESTORES.find(({ name }) => name === 'data undo, of a restore')!
-
 const OWN_JOBS: readonly Job[] = [
-  {
-    ...UNDO_RESTORE,
-    // Without an inventory, only the id of the bundle selects the undo of a restore.
-    args: 'data undo "$(cat bundle)" --confirm prod --wait WAIT',
-    async prepare(world) {
-      await UNDO_RESTORE.prepare!(world)
-      const id = await world.host(1).must(`ls ${DATA}/zkops-undo`)
-      for (const host of [world.operator, world.host(1)]) await host.write('work/bundle', id, 'admin')
-    },
-  },
   {
     name: 'roll config --heap, without a java.env',
     args: 'roll config --heap 128m --accept downtime,jvm-flags --settle 100ms --wait WAIT',
@@ -35,7 +23,7 @@ const OWN_JOBS: readonly Job[] = [
 ]
 
 const JOBS: readonly Job[] = [...REPAIRS, ...RESTORES, ...ROLLS, ...MEMBERSHIP_CHANGES, ...OWN_JOBS].filter(
-  (job) => job !== UNDO_RESTORE && job.name !== 'roll resume' && !WRITES_NO_FILE.test(job.name),
+  (job) => job.name !== 'roll resume' && !WRITES_NO_FILE.test(job.name),
 )
 
 export const STANDALONE_JOBS = JOBS.filter(({ layout }) => layout.servers === 1)

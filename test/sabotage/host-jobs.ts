@@ -71,12 +71,15 @@ export const RESTORES: readonly HostJob[] = [
   },
   {
     name: 'data undo, of a restore',
-    args: 'data undo --ensemble prod --confirm prod --wait WAIT',
+    // Without an inventory, only the id of the bundle selects the undo of a restore.
+    args: 'data undo "$(cat bundle)" --confirm prod --wait WAIT',
     layout: STANDALONE,
     steps: ['stop', 'remove', 'put', 'data', 'start'],
     async prepare(world) {
       await writeAfterBackup(world)
       await world.prepare(prepared(RESTORE))
+      const id = await world.host(1).must(`ls ${DATA}/zkops-undo`)
+      for (const host of [world.operator, world.host(1)]) await host.write('work/bundle', id, 'admin')
     },
     goal: serves([1], 'bad'),
   },
