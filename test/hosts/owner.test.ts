@@ -11,8 +11,10 @@ import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 import { IS_ROOT } from '../helpers/mocks/stopped-member.ts'
 import { createPathDirectory, shouldTestWith } from '../helpers/programs/required.ts'
 
-const TOOLS =
-  'sh env id stat readlink tr cat cut cp mv rm mkdir mktemp chmod chown dirname basename sync sleep test true'.split(' ')
+const TOOLS = [
+  ...'sh env id stat readlink tr cat cut dirname basename sleep test true'.split(' '),
+  ...'cp mv rm mkdir mktemp chmod chown sync'.split(' '),
+]
 const LAYOUT = `mkdir canary etc zk; echo secret >canary/file; echo old >zk/zoo.cfg; chown 4001:4001 zk
   chown 0:4002 zk/zoo.cfg; chmod 640 zk/zoo.cfg; link() { ln -s "$PWD/$1" "$2"; chown -h 4001:4001 "$2"; }`
 const LIST_CANARY = 'stat -c "%n %u:%g %a %s" canary canary/* canary/.??* 2>/dev/null; cat canary/file'
