@@ -119,7 +119,7 @@ function routed(args: string, { reconfig }: Layout, route: RouteName): string {
     args.replace(' --ensemble prod', '').replace('--confirm prod', '--confirm zk1'),
     route === 'address' ? sshAddress(1) : '--sudo',
     ...(args.startsWith('backup ') ? ['--repo backups'] : []),
-    ...(reconfig ? ['--auth-user super --password-file super.password'] : []),
+    ...(reconfig && !args.startsWith('recover ') ? ['--auth-user super --password-file super.password'] : []),
   ].join(' ')
 }
 
