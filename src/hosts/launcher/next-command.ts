@@ -108,7 +108,7 @@ const OTHERS_READ = 0o004
 const SOURCES_FILE = /^[^#\n]*(?:^|[\s;&])(?:\.|source)\s/m
 
 /**
- * A prediction runs nothing as root. It uses the owner of the launcher's files, or else nobody. Undefined if that user
+ * A prediction runs nothing as root. It uses the owner of the launcher's files, or else uid 65534. Undefined if that user
  * may see less than root does.
  */
 async function accountForRoot({ path }: Program, host: Omit<LauncherHost, 'program'>): Promise<Account | undefined> {

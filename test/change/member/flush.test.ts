@@ -12,7 +12,9 @@ test('flush reports a write that the disk has refused', () => {
     writeFileSync(join(directory, 'sync'), `#!/bin/sh\n[ $# = 0 ] || { echo "${error}" >&2; exit 1; }\n`, {
       mode: 0o755,
     })
-    return spawnSync('/bin/sh', ['-ec', `${packagedScript('owner')}\nflush file`], { env: { PATH: directory } }).status
+    return spawnSync('/bin/sh', ['-ec', `${packagedScript('owner')}\nflush file`], {
+      env: { PATH: `${directory}:${process.env.PATH}` },
+    }).status
   }
   expect([statusAfter('error syncing file: Input/output error'), statusAfter('extra operand')]).toEqual([1, 0])
 })
