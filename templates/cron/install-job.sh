@@ -2,7 +2,7 @@
 # Usage: sudo sh install-job.sh [--replace] JOB...
 # Installs cron files and systemd units from this directory, creates their users and directories, and runs each job once.
 # It is safe to run again. Only --replace overwrites a job of the same name that is for other servers.
-# shellcheck disable=SC2016,SC2030,SC2031,SC2046,SC2086,SC2094 # The included functions split words and use subshells on purpose.
+# shellcheck disable=SC2016,SC2030,SC2031,SC2046,SC2086,SC2094,SC2317 # The included functions split words and use subshells, and not all are called.
 set -eu
 cd -P "$(dirname "$0")"
 SYSTEM_PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin

@@ -414,7 +414,8 @@ testWith('shellcheck')('shellcheck has nothing to say to any shell text', async 
   const scripts = ending(files, '.sh')
   expect(scripts.length).toBe(4 + 4 + 4 + 7)
   for (const script of scripts) expect(statSync(script).mode & 0o111, script).not.toBe(0)
-  execFileSync('shellcheck', scripts, { stdio: 'pipe' })
+  const distinctScripts = new Map(scripts.map((script) => [readFileSync(script, 'utf8'), script]))
+  execFileSync('shellcheck', [...distinctScripts.values()], { stdio: 'pipe' })
   // sourced by zkEnv.sh, which uses what it sets
   execFileSync('shellcheck', ['--shell=sh', '--exclude=SC2034', ...ending(files, 'java.env')], { stdio: 'pipe' })
 })
