@@ -4,11 +4,10 @@
  */
 
 import { posix } from 'node:path'
+import { modeGrants, READ } from '../../datadir/access/permissions.ts'
 import { isOpenToOthers, type NextStart } from '../../hosts/survey/next-start.ts'
 import { isSecretName } from '../../support/secrets.ts'
 import { call } from '../../support/shell-words.ts'
-
-const OTHERS_READ = 0o004
 
 /** Warns if the rewrite would let all users read a secret that they cannot read now. */
 export function exposureWarning(id: number, { survey, config }: NextStart): string | undefined {
@@ -18,7 +17,7 @@ export function exposureWarning(id: number, { survey, config }: NextStart): stri
   if (secretKeys.length === 0 || umask === undefined || mode === undefined) return undefined
 
   const directory = posix.dirname(config.file)
-  const losesPrivacy = (mode & OTHERS_READ) === 0 && (umask & OTHERS_READ) === 0
+  const losesPrivacy = !modeGrants(mode, 'others', READ) && modeGrants(~umask, 'others', READ)
   if (!losesPrivacy || !isOpenToOthers(directory, survey)) return undefined
   const problem = `server ${id} will rewrite ${config.file} with umask ${umask.toString(8).padStart(4, '0')}, so that all users can read ${secretKeys.join(', ')}`
   return `${problem}. First run on its host, and on a new host that has this directory: ${call('sudo', 'chmod', 'o-rwx', directory)}`

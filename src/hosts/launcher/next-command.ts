@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path'
 import { flagName } from '../../config/launcher/flag-name.ts'
+import { modeGrants, READ } from '../../datadir/access/permissions.ts'
 import { installationLibrary } from '../../datadir/installation/script.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { call } from '../../support/shell-words.ts'
@@ -104,7 +105,6 @@ async function trace(
   return command && { program, command }
 }
 
-const OTHERS_READ = 0o004
 const SOURCES_FILE = /^[^#\n]*(?:^|[\s;&])(?:\.|source)\s/m
 
 /**
@@ -114,7 +114,7 @@ const SOURCES_FILE = /^[^#\n]*(?:^|[\s;&])(?:\.|source)\s/m
 async function accountForRoot({ path }: Program, host: Omit<LauncherHost, 'program'>): Promise<Account | undefined> {
   const { caller, survey, route, signal } = host
   const isOpen = (file: RemoteFile): boolean =>
-    ((survey.paths.get(file.path)?.mode ?? 0) & OTHERS_READ) !== 0 && !SOURCES_FILE.test(file.content)
+    modeGrants(survey.paths.get(file.path)?.mode ?? 0, 'others', READ) && !SOURCES_FILE.test(file.content)
   const directory = caller.environment(NO_EDITS).ZOOCFGDIR ?? posix.dirname(survey.files.config!.path)
   if (!survey.launchers.every(isOpen) || !isOpenToOthers(directory, survey)) return undefined
   const lines = [installationLibrary(), `section owner; ${call('owner_account', path, directory)}`]
