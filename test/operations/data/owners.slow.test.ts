@@ -1,6 +1,6 @@
 /* Root repairs, undoes and purges in directories that belong to the server's user. */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, lchownSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { planPurge } from '../../../src/operations/data/purge.ts'
@@ -62,6 +62,7 @@ describe.skipIf(process.getuid?.() !== 0)("in the directories of the server's us
   test('a link in place of zkops-undo is refused', async () => {
     const { dataDir, canary, repair } = damagedVolume()
     symlinkSync(canary, join(dataDir, 'zkops-undo'))
+    lchownSync(join(dataDir, 'zkops-undo'), SERVER, SERVER)
     const { exitCode, stderr } = await repair()
     expect([exitCode, readdirSync(canary), statSync(canary).uid]).toEqual([5, [], 0])
     expect(stderr).toContain(`uid ${SERVER} controls this link`)
