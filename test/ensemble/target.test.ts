@@ -252,6 +252,11 @@ weight.3=2
     expect(await error({ config: file, tlsCa: 'x' })).toBe('none')
   })
 
+  test('a secure port implies TLS if there is no plaintext port', async () => {
+    const file = write('zoo.cfg', 'secureClientPort=2281\nserver.1=zk1:2888:3888\n')
+    expect(await target({ config: file })).toMatchObject({ connect: [{ host: 'zk1', port: 2281 }], tls: { ca: null } })
+  })
+
   test('members without a TLS port cannot be queried with TLS', async () => {
     const file = write('zoo.cfg', 'clientPort=2181\nserver.1=zk1:2888:3888\n')
     expect(await error({ config: file, tlsCa: 'x' })).toContain('no server of /zoo.cfg has a TLS client port')

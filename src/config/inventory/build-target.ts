@@ -30,9 +30,18 @@ export interface TargetBase
   readonly timeoutMs: number | null
   /** Replaces `connect` if TLS is enabled. */
   readonly secureConnect?: readonly Address[] | undefined
+  /** Every session must log in with one of these schemes. Undefined if the servers' settings were not read. */
+  readonly requiredSchemes?: readonly string[] | undefined
+}
+
+/** Whether no server has a plaintext client port, which implies TLS. */
+export function isTlsOnly({ connect, secureConnect = [] }: TargetBase): boolean {
+  return connect.length === 0 && secureConnect.length > 0
 }
 
 export const NO_TARGET_SETTINGS = { auth: null, tls: null, timeoutMs: null, thresholds: {}, zookeeper: null } as const
+
+const NO_TLS_FILES = { ca: null, cert: null, key: null, servername: null }
 
 export function baseOfConnect({ addresses, chroot }: Connect): TargetBase {
   return { ensemble: null, source: { kind: 'connect' }, servers: [], connect: addresses, chroot, ...NO_TARGET_SETTINGS }
@@ -57,6 +66,7 @@ export function baseOfEnsemble(file: string, ensemble: InventoryEnsemble): Targe
     thresholds,
     jaas: ensemble.jaas,
     clientConfig: ensemble.clientConfig,
+    hostCredentials: ensemble.hostCredentials,
     admin: ensemble.admin,
     secureConnect: tlsAddresses.length > 0 ? tlsAddresses : undefined,
     zookeeper,
@@ -71,9 +81,10 @@ export function withOptions(
   environment: Environment,
   configs: ClientConfigs = {},
 ): Target {
-  // These four fields are inputs only, and must not be copied to the target as they are.
-  const { jaas, clientConfig, admin, secureConnect, ...baseFields } = base
-  const credentials = credentialsOf({ ...baseFields, jaas, clientConfig, admin }, options, environment, configs)
+  // These fields are inputs only, and must not be copied to the target as they are.
+  const { jaas, clientConfig, hostCredentials, admin, secureConnect, requiredSchemes, ...baseFields } = base
+  const stored = { ...base, tls: base.tls ?? (isTlsOnly(base) ? NO_TLS_FILES : null) }
+  const credentials = credentialsOf(stored, options, environment, configs)
   const usesTls = credentials.tls !== null
   const connect = usesTls ? (secureConnect ?? base.connect) : base.connect
   if (connect.length === 0) throw noClientPort(base, usesTls)
@@ -112,12 +123,6 @@ function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {
     return missingPortError(
       'TLS client port',
       'Specify the servers with --connect host:port, or set ports.secure in the inventory. If only the AdminServer uses TLS, pass --admin-tls-ca or set admin.tls instead.',
-    )
-  }
-  if (base.secureConnect?.length) {
-    return missingPortError(
-      'plaintext client port',
-      'The servers accept only TLS: pass --client-config, or --tls-ca with --tls-cert and --tls-key.',
     )
   }
   return missingPortError(

@@ -49,6 +49,8 @@ export interface PortOptions {
 
 export interface CredentialOptions extends PortOptions {
   readonly jaas?: string | undefined
+  /** Adds the client settings that a member's launcher gives to zkCli.sh. */
+  readonly hostCredentials?: boolean | undefined
   readonly admin?: PortOptions | undefined
 }
 
@@ -58,7 +60,10 @@ export interface ClientConfigs {
   readonly admin?: ClientConfig | undefined
 }
 
-export type StoredCredentials = Pick<InventoryEnsemble, 'auth' | 'tls' | 'jaas' | 'clientConfig' | 'admin'>
+export type StoredCredentials = Pick<
+  InventoryEnsemble,
+  'auth' | 'tls' | 'jaas' | 'clientConfig' | 'hostCredentials' | 'admin'
+>
 
 interface Port {
   /** The prefix of the flag names. */
@@ -158,10 +163,11 @@ function passwordSource(
   return storedAuth?.passwordFile == null ? { kind: 'prompt' } : { kind: 'file', file: storedAuth.passwordFile }
 }
 
-/** Returns the flags by name, for commands that zkops prints. */
-export function credentialFlags(options: CredentialOptions): Readonly<Record<string, string | undefined>> {
+/** Returns the flags by name, for commands that zkops prints. A switch that is on has the value `true`. */
+export function credentialFlags(options: CredentialOptions): Readonly<Record<string, string | true | undefined>> {
   const admin = Object.entries(portFlags(options.admin ?? {})).map(([name, value]) => [`admin-${name}`, value])
-  return { ...portFlags(options), jaas: options.jaas, ...Object.fromEntries(admin) }
+  const switches = { 'host-credentials': options.hostCredentials || undefined }
+  return { ...portFlags(options), jaas: options.jaas, ...switches, ...Object.fromEntries(admin) }
 }
 
 /** The name of a digest user ends at the first colon. What follows is a password, as in zkCli's `addauth`. */

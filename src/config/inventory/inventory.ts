@@ -119,6 +119,7 @@ export interface InventoryEnsemble {
   readonly tls: TlsFiles | null
   readonly jaas?: string | undefined
   readonly clientConfig?: string | undefined
+  readonly hostCredentials?: boolean | undefined
   readonly admin?: InventoryAdmin | undefined
   readonly backup?: InventoryBackup
   readonly timeoutMs: number | null

@@ -129,7 +129,10 @@ export function clientAddresses(servers: readonly InventoryServer[], usesTls: bo
 export function targetFlags(options: LiveOptions): string {
   const { inventory, ensemble, connect, config } = options
   const values = Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(options) })
-    .map(([name, value]) => (value === undefined ? '' : ` --${name} ${quoted(value)}`))
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]: [string, string | true | undefined]) =>
+      typeof value === 'string' ? ` --${name} ${quoted(value)}` : ` --${name}`,
+    )
     .join('')
   return options.sudo ? `${values} --sudo` : values
 }

@@ -330,7 +330,7 @@ describeInFull('the wrong target', () => {
       .map(([name, file]) => `--tls-${name} ${file}`)
       .join(' ')
     for (const [i, target] of ['', '-c ssh://zk1'].entries()) {
-      expect(await type(`zkops ensemble status ${target}`, 2)).toMatch(/only TLS: pass --client-config/)
+      expect(await type(`zkops ensemble status ${target}`, 4)).toMatch(/TLS certificate is not trusted/)
       await type(`zkops znode create /app${i} --execute ${credentials} ${target}`)
       expect(await type(`zkops log dump ${target}`)).toContain(`/app${i}`)
       await type(`zkops backup create --repo backups${i} ${target}`)

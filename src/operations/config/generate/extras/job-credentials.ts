@@ -14,11 +14,13 @@ const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
 export const PLAIN_WORD = /^[\p{L}\w./:@+=,-]+$/u
 export function credentialArgs(inventory: TargetBase, pathPrefix: string): readonly string[] {
   const admin = inventory.admin && portOptions(inventory.admin, `${pathPrefix}.admin-password`)
-  const flags = credentialFlags({ ...portOptions(inventory, `${pathPrefix}.password`), jaas: inventory.jaas, admin })
+  const { jaas, hostCredentials } = inventory
+  const flags = credentialFlags({ ...portOptions(inventory, `${pathPrefix}.password`), jaas, hostCredentials, admin })
   // The job formats have no common quoting, so a job reads a copy of a file whose path needs it.
   const needsCopy = (value: string): boolean => value.startsWith('/') && !PLAIN_WORD.test(value)
   return Object.entries(flags).flatMap(([flag, value]) => {
     if (!value) return []
+    if (value === true) return [`--${flag}`]
     return [`--${flag}`, needsCopy(value) ? `${pathPrefix}.${flag}` : value]
   })
 }
