@@ -40,14 +40,6 @@ refuse_shared_directory() {
 *}, which is not a file of this server. Nothing was changed. Generate the files with $2 ${1%/}/zookeeper"
 }
 
-# Prints the mount point above $1 that is configured but not mounted. The disk would later hide what is written there.
-unmounted_above() {
-  { findmnt --fstab -ln -o TARGET; sed -n 's/^Where=//p' /etc/systemd/system/*.mount; } 2>/dev/null | while IFS= read -r point; do
-    case $point in /?*) ;; *) continue ;; esac
-    case $(readlink -m "$1")/ in "$(readlink -m "$point")"/*) mountpoint -q "$point" || printf '%s\n' "$point" ;; esac
-  done | head -n 1
-}
-
 make_user() {
   ! id "$user" >/dev/null 2>&1 || return 0
   if getent group "$user" >/dev/null; then set -- --gid "$user"; else set -- --user-group; fi

@@ -3,7 +3,7 @@
 # src/hosts/survey/container-prelude.ts sets "container_args" and "container_user" for a stopped container.
 # shellcheck disable=SC2034 # survey.sh uses the variables.
 find_services() { servers=$(list_servers); }
-for name in service_configs select_services service_files describe_services describe_start may_be_one shares_base; do eval "$name() { :; }"; done
+for name in service_configs select_services service_files describe_services describe_start may_be_one shares_base unmounted_above; do eval "$name() { :; }"; done
 
 # A container without Java is a sidecar, whose user says nothing about the server.
 ! command -v java >/dev/null || section container "$(id "${container_user:-}" || id)"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS INSTALLATION [PATH...]
 # Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs, and INSTALLATION the whole record
-# of the installation. The script only reads. It follows account.sh, processes.sh, and either installation.sh and neighbours.sh, or container.sh.
+# of the installation. The script only reads. It follows account.sh, processes.sh, and either installation.sh, neighbours.sh and unmounted.sh, or container.sh.
 # Each PATH is a further file that the server would open.
 # "section" and "try" come from src/net/remote/frame.ts, and src/hosts/survey/parse.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC2154,SC3013 # Process directories have plain names, and every shell has -ef.
@@ -227,6 +227,7 @@ describe() {
   section disk "$(stat -f -c "%c %d 0x%t %S %b %f %a" "$versioned")"; df -Pk "$versioned" | tail -n 1
 }
 newest() { (cd "$1" && IFS=$newline && set -f && set -- $(ls -1t | head -n 20000) && { [ $# = 0 ] || stat -L -c "%s %Y %u:%g:%a:%U:%n" -- "$@" 2>&1 || printf "0 0 ::::%s\n" "$@"; }); }
+has_data() { for entry in "$1"/version-2/snapshot.* "$1"/version-2/log.*; do [ ! -e "$entry" ] || return 0; done; return 1; }
 data=$(absolute "$data" "$cwd")
 logs=$(setting dataLogDir "$config")
 logs=$(absolute "${logs:-$data}" "$cwd")
@@ -250,6 +251,7 @@ for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
   section id; head -c 64 "$directory/myid"
   if [ -r "$directory/version-2" ]; then section files; try newest "$directory/version-2"
   elif absence "$directory/version-2"; [ $status = missing ]; then section files; fi
+  has_data "$directory" || section unmounted "$(unmounted_above "$directory")"
   [ -n "$diagnosis" ] || continue
   section listing "$directory"; ls -lAt "$directory/" 2>&1 | head -n 200
   section listing "$directory/version-2"; ls -lAt "$directory/version-2/" 2>&1 | head -n 5000

@@ -4,6 +4,7 @@ import { accessSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { systemErrorCode } from '../../support/errors.ts'
 import { fileSystemOf } from '../../support/free-space.ts'
+import { scriptTemplate } from '../../support/script-template.ts'
 import { statOf } from '../resolve/stores.ts'
 import type { Inode } from './permissions.ts'
 import type { ServerUser } from './server-user.ts'
@@ -30,6 +31,12 @@ export function hasAcl(path: string): boolean | undefined {
   const directory = stat?.isDirectory() ? stat : statOf(dirname(path))
   if ((directory?.mode ?? 0) & GROUP_WRITE) return undefined
   return toolOutput('ls', ['-ldnL', '--', path])?.startsWith('+', ACL_MARK_COLUMN)
+}
+
+/** The mount point above the path that /etc/fstab or a mount unit lists, but that is not mounted. */
+export function unmountedAbove(path: string): string | undefined {
+  const script = `${scriptTemplate('unmounted.sh')}\nunmounted_above "$1"`
+  return toolOutput('/bin/sh', ['-c', script, 'sh', path])?.trimEnd() || undefined
 }
 
 /** Whether the user who runs zkops has these rights. Undefined if something other than permissions is in the way. */

@@ -12,7 +12,8 @@ import { statOf } from '../resolve/stores.ts'
 import { listDirectory } from '../startup/listing.ts'
 import { reachOf } from '../startup/reach.ts'
 import type { Role } from '../startup/settings.ts'
-import { hasAcl, inodeOf, isGranted, readDiskSpace } from './local-files.ts'
+import { lacksData } from './empty-start.ts'
+import { hasAcl, inodeOf, isGranted, readDiskSpace, unmountedAbove } from './local-files.ts'
 import { localUserEvidence } from './local-user.ts'
 import { type AccessVerdict, judgeStart } from './obstacles.ts'
 import { type FileSystemView, type Inode, type Permission, permissionOf, READ, SEARCH, WRITE } from './permissions.ts'
@@ -55,7 +56,11 @@ export function localAccess(options: LocalOptions): LocalAccess {
   const view = serverView(options, roots, isSidecarMount)
   const permission = (path: string, rights: number): Permission => permissionOf(user, view, path, rights, inodeOf(path))
 
-  const describe = (path: string): DataDirectory => describeDirectory(path, { user, permission }, sidecarPaths)
+  const describe = (path: string): DataDirectory => {
+    const directory = describeDirectory(path, { user, permission }, sidecarPaths)
+    const mayBeUnmounted = options.isInPlace && lacksData(directory)
+    return mayBeUnmounted ? { ...directory, unmounted: unmountedAbove(directory.path) } : directory
+  }
   const snapshotDirectory = describe(snapshots)
   const logDirectory = logs === snapshots ? snapshotDirectory : describe(logs)
   return { user, snapshots: snapshotDirectory, logs: logDirectory, permission }

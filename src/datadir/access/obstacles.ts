@@ -59,7 +59,17 @@ export function judgeWrites(evidence: StartEvidence): AccessVerdict {
   const unknownSpace = directories
     .filter(({ disk }) => disk === undefined)
     .map(({ store }) => ({ path: store.path, fact: 'space' }) as const)
-  return { obstacles: [...obstacles, ...spaceObstacles(evidence)], unknowns: [...unknowns, ...unknownSpace] }
+  return {
+    obstacles: [...directories.flatMap(mountObstacles), ...obstacles, ...spaceObstacles(evidence)],
+    unknowns: [...unknowns, ...unknownSpace],
+  }
+}
+
+/** A server that can write to the bare mount point starts without its data, and the mount later hides its writes. */
+function mountObstacles({ store, unmounted }: DataDirectory): Obstacle[] {
+  if (unmounted === undefined) return []
+  const problem = `cannot find its data: the volume for ${unmounted} is not mounted`
+  return [{ code: 'data.missing', path: store.path, effect: 'fails', problem }]
 }
 
 /** The existing files that a start writes again: temporary epoch files, its snapshot and its first log. */

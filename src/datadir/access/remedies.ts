@@ -3,9 +3,11 @@
 import { posix } from 'node:path'
 import { groupBy } from '../../support/group.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { afterMountCheck, emptyDirectoryOf } from './empty-start.ts'
 import type { Obstacle } from './obstacles.ts'
 import { type Blocker, modeGrants, SEARCH } from './permissions.ts'
 import type { ServerUser } from './server-user.ts'
+import type { DataDirectory } from './start-evidence.ts'
 
 export interface AccessFix {
   readonly command: string
@@ -17,13 +19,27 @@ interface PathFix extends AccessFix {
   readonly path: string
 }
 
-export function accessCommands(obstacles: readonly Obstacle[], user: ServerUser, roots: readonly string[]): string[] {
-  return accessFixes(obstacles, user, roots).map(({ command }) => command)
+/**
+ * The remedy for the obstacles, without a final period. Undefined if there is none. `directories` are dataDir and
+ * dataLogDir, and `instruct` words the instruction to run a script.
+ */
+export function accessAdvice(
+  obstacles: readonly Obstacle[],
+  user: ServerUser | undefined,
+  directories: readonly DataDirectory[],
+  instruct = (script: string): string => `Run as root: ${script}`,
+): string | undefined {
+  const roots = directories.map(({ path }) => path)
+  const commands = user === undefined ? [] : accessFixes(obstacles, user, roots).map(({ command }) => command)
+  const script = commands.join(' && ')
+  const emptyDirectory = emptyDirectoryOf(directories)
+  if (script === '' && emptyDirectory?.unmounted === undefined) return undefined
+  return emptyDirectory === undefined ? instruct(script) : afterMountCheck(emptyDirectory, script)
 }
 
 /**
  * Returns the commands that remove the obstacles, in order. The commands change no file's content. `roots` are dataDir
- * and dataLogDir.
+ * and dataLogDir. The commands may be shown only after the check of empty-start.ts.
  */
 export function accessFixes(obstacles: readonly Obstacle[], user: ServerUser, roots: readonly string[]): AccessFix[] {
   const fixes = obstacles.flatMap((obstacle) => fixesFor(obstacle, user, roots))

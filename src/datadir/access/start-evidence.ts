@@ -42,6 +42,8 @@ export interface DataDirectory {
   readonly disk: DiskSpace | undefined
   /** It was judged as writable through a read-only bind mount, which the server is not known to use. */
   readonly isReadOnlyView?: boolean | undefined
+  /** For a directory without data: the mount point above it that is configured, but not mounted. */
+  readonly unmounted?: string | undefined
 }
 
 export interface StartEvidence {

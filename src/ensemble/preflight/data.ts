@@ -6,7 +6,7 @@
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
 import type { AccessVerdict } from '../../datadir/access/obstacles.ts'
-import { accessCommands } from '../../datadir/access/remedies.ts'
+import { accessAdvice } from '../../datadir/access/remedies.ts'
 import type { StartEvidence } from '../../datadir/access/start-evidence.ts'
 import type { DirectoryListing } from '../../datadir/startup/listing.ts'
 import { directoriesByUse, type Role } from '../../datadir/startup/settings.ts'
@@ -83,8 +83,8 @@ export function startEvidenceOf(evidence: DataEvidence): StartEvidence | undefin
   return { release, role: roleOf(evidence), snapshots, logs, lastZxid: answer?.zxid ?? undefined }
 }
 
-export function accessRemedy({ obstacles }: AccessVerdict, { user, directories }: Survey, otherwise: string): string {
-  const roots = directories.map(({ path }) => path)
-  const commands = user === undefined ? [] : accessCommands(obstacles, user, roots)
-  return commands.length === 0 ? otherwise : `Run "${commands.join(' && ')}" as root on that host`
+export function accessRemedy({ obstacles }: AccessVerdict, survey: Survey, otherwise: string): string {
+  const directories = [survey.dataDir, survey.dataLogDir].filter((directory) => directory !== undefined)
+  const instruct = (script: string): string => `Run "${script}" as root on that host`
+  return accessAdvice(obstacles, survey.user, directories, instruct) ?? otherwise
 }

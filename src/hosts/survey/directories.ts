@@ -5,6 +5,7 @@
  *   disk INODES FREE STATFS...               a line of df -Pk follows
  *   id                                       the content of myid follows
  *   files                                    "SIZE MODIFIED UID:GID:MODE:USER:NAME" for each file of version-2
+ *   unmounted POINT                          for a directory without data: the missing mount above it, if any
  */
 
 import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.ts'
@@ -54,6 +55,7 @@ function parseDirectory(sections: readonly Section[], permissions: Permissions):
     isReadOnlyView: mount?.isView,
     myid: myid === undefined ? undefined : Number(myid),
     dataFiles,
+    unmounted: findSection('unmounted')?.detail || undefined,
   }
 }
 

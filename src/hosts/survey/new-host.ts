@@ -62,7 +62,7 @@ export async function surveyNewHost(
   // An ejected install script may have no mode that only reads, so the packaged functions are used.
   const script = [
     installationLibrary(),
-    ...['owner', '../config/install-functions', 'existing', 'new-host'].map(packagedScript),
+    ...['owner', 'unmounted', '../config/install-functions', 'existing', 'new-host'].map(packagedScript),
   ].join('\n')
   const { sections, failure } = await runScript(executor, script, { args, signal })
   if (failure !== undefined) return failure.message

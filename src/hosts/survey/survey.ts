@@ -47,7 +47,7 @@ export async function surveyHost(executor: Executor, options: SurveyOptions): Pr
 export function surveyScript(isContainer: boolean): string {
   const library = isContainer
     ? ['account', 'processes', 'container'].map(packagedScript)
-    : [installationLibrary(), packagedScript('neighbours')]
+    : [installationLibrary(), packagedScript('neighbours'), packagedScript('unmounted')]
   return [...library, packagedScript('survey')].join('\n')
 }
 

@@ -7,7 +7,7 @@ import { isEnsembleMember } from '../../config/topology.ts'
 import { assumptionFindings } from '../../datadir/access/access-findings.ts'
 import { judgeLocalStart, type LocalAccess } from '../../datadir/access/local.ts'
 import type { Obstacle } from '../../datadir/access/obstacles.ts'
-import { accessCommands } from '../../datadir/access/remedies.ts'
+import { accessAdvice } from '../../datadir/access/remedies.ts'
 import { statOf } from '../../datadir/resolve/stores.ts'
 import type { Finding } from '../../support/finding.ts'
 import { accessFor } from './server-view.ts'
@@ -40,12 +40,11 @@ export async function checkDirectories(
 
   const role = isEnsembleMember(member) ? 'quorum' : 'standalone'
   const { obstacles, unknowns } = await judgeLocalStart(access, release, role, signal)
-  const roots = [access.snapshots.path, access.logs.path]
   const faults = obstacles.filter((obstacle) => !isLowSpaceRisk(obstacle))
   const faultFindings = faults.map((obstacle) => {
     const containingSetting = settings.find(({ value }) => obstacle.path.startsWith(join(value, 'version-2')))
     const setting = containingSetting ?? member.settings.get('dataDir')!
-    return obstacleFinding(obstacle, setting, accessCommands([obstacle], user, roots))
+    return obstacleFinding(obstacle, setting, accessAdvice([obstacle], user, [access.snapshots, access.logs]))
   })
 
   const unknownAccess = unknowns.find(({ fact }) => fact !== 'space')
@@ -57,9 +56,8 @@ function isLowSpaceRisk({ space, effect }: Obstacle): boolean {
   return space !== undefined && effect === 'risk'
 }
 
-function obstacleFinding({ effect, problem }: Obstacle, setting: Setting, commands: readonly string[]): Finding {
-  const script = commands.join(' && ')
-  const remedy = script === '' ? 'Run zkops data doctor for the remedies.' : `Run as root: ${script}`
+function obstacleFinding({ effect, problem }: Obstacle, setting: Setting, advice: string | undefined): Finding {
+  const remedy = advice ?? 'Run zkops data doctor for the remedies.'
   const level = effect === 'risk' ? 'MEDIUM' : 'ERROR'
   return { ...directoryFinding(setting, level, `the server ${problem}`), remedy }
 }

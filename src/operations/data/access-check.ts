@@ -3,7 +3,7 @@ import { DEFAULT_RELEASE_LINE, releaseOf } from '../../config/release.ts'
 import { obstacleFindings } from '../../datadir/access/access-findings.ts'
 import { type LocalAccess, localAccess } from '../../datadir/access/local.ts'
 import { judgeStart, type Obstacle } from '../../datadir/access/obstacles.ts'
-import { accessCommands } from '../../datadir/access/remedies.ts'
+import { accessAdvice } from '../../datadir/access/remedies.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { storeAt } from '../../datadir/resolve/stores.ts'
 import type { Check } from '../../support/change.ts'
@@ -38,11 +38,7 @@ export function warningChecks(findings: readonly Finding[]): readonly Check[] {
 
 /** Reports the temporary epoch files that keep a member from storing a new epoch. */
 export function epochAccessFindings(location: DataLocation, lastZxid: bigint): readonly Finding[] {
-  const [obstacles, { user }] = obstaclesAt(location, lastZxid)
+  const [obstacles, { user, snapshots }] = obstaclesAt(location, lastZxid)
   const blocked = obstacles.filter(({ path, effect }) => effect !== 'risk' && path.endsWith('Epoch.tmp'))
-  return obstacleFindings(
-    blocked,
-    'the member',
-    () => `Run as root: ${accessCommands(blocked, user!, []).join(' && ')}`,
-  )
+  return obstacleFindings(blocked, 'the member', () => accessAdvice(blocked, user, [snapshots]))
 }

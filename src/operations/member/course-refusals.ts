@@ -4,7 +4,9 @@
  */
 
 import { forgetfulStartRefusal } from '../../change/member/join-gates.ts'
+import { emptyDirectoryOf, mountStep } from '../../datadir/access/empty-start.ts'
 import { noServiceRefusal } from '../../ensemble/member-actions.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import {
   awaitsRelease,
@@ -62,6 +64,18 @@ function missingServiceRefusal(situation: Situation): Refusal | null {
   const needsStop = changesFiles(situation) && isRunning(situation)
   if (!needsStop && !needsStart(situation)) return null
   return noServiceRefusal(member.name, supervisor, isRunning(situation) ? '' : ', or pass --no-start')
+}
+
+/** Files that are written to a bare mount point let the server start, and the mount later hides them. */
+export function mountRefusal(
+  name: string,
+  { dataDir, dataLogDir }: Pick<Survey, 'dataDir' | 'dataLogDir'>,
+): Refusal | null {
+  const directory = emptyDirectoryOf([dataDir, dataLogDir])
+  if (directory?.unmounted === undefined) return null
+  const { command, why } = mountStep(directory)
+  const advice = `If that volume is gone for good, remove it from /etc/fstab. Otherwise run as root on ${name}: ${command}`
+  return refusal('other-command', `${why}. ${advice}`)
 }
 
 export function emptyStartRefusal(name: string, others: string): Refusal {

@@ -19,7 +19,7 @@ import {
 } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { awaitsRelease, changesFiles, needsStart } from './course.ts'
-import { releaseRefusal } from './course-refusals.ts'
+import { mountRefusal, releaseRefusal } from './course-refusals.ts'
 import { checkDraft, type DraftChecks, draftChange } from './draft.ts'
 import { type MemberDraft, MemberExecution } from './execution.ts'
 import { observeForChange } from './observe.ts'
@@ -58,7 +58,10 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
 export async function prepareMember(job: MemberJob, request: MemberRequest): Promise<PreparedMember> {
   const { copy, env } = await observeForChange(request)
   const { dataDir } = copy.host
-  const memberRefusal = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
+  const memberRefusal =
+    leaseRefusal(copy.files, dataDir) ??
+    mountRefusal(env.member.name, copy.survey) ??
+    (await identityRefusal(copy, env))
   if (memberRefusal !== null) {
     const refusedJob = refusedChange(emptyPlan(job.kind, { directory: dataDir, member: request.id }), memberRefusal)
     return { starting: undefined, change: () => refusedJob }

@@ -5,7 +5,7 @@ import { releaseOf } from '../../../src/config/release.ts'
 import { parseListing } from '../../../src/datadir/access/ls-listing.ts'
 import { judgeStart } from '../../../src/datadir/access/obstacles.ts'
 import { ALLOWED, READ, SEARCH, UNKNOWN, WRITE } from '../../../src/datadir/access/permissions.ts'
-import { accessCommands } from '../../../src/datadir/access/remedies.ts'
+import { accessAdvice, accessFixes } from '../../../src/datadir/access/remedies.ts'
 import { SEED } from '../../helpers/runner/sample.ts'
 
 const DENIED = { answer: 'no', why: 'it belongs to root' }
@@ -104,7 +104,26 @@ test.each([
   ['data.not-writable', '/srv/d/version-2', '/srv', 0, 0o700, SEARCH, ['chmod a+x /srv']],
 ])('%s for %s, which %s causes, has a remedy', (code, path, blocker, uid, mode, rights, commands) => {
   const obstacle = { code, path, denial: { blocker: { path: blocker, uid, mode, rights } } }
-  expect(accessCommands([obstacle], { uid: 5 }, ['/d'])).toEqual(commands)
+  expect(accessFixes([obstacle], { uid: 5 }, ['/d']).map(({ command }) => command)).toEqual(commands)
+})
+
+test('a directory without data is never solved by a permission alone', () => {
+  const adviceFor = (key, fields) => {
+    const start = evidence()
+    const blocker = { path: start[key].path, uid: 0, mode: 0o755, rights: WRITE | SEARCH }
+    Object.assign(start[key].store, { isMissing: true, writable: { ...DENIED, blocker } })
+    Object.assign(start[key], { dataFiles: [], ...fields })
+    return accessAdvice(judgeStart(start).obstacles, { uid: 5 }, [start.snapshots, start.logs])
+  }
+  for (const key of ['snapshots', 'logs']) {
+    expect(adviceFor(key, {})).toMatch(/^\/\w has no data, so check .* mounted .*"chown 5 \/\w".* starts empty/)
+    expect(adviceFor(key, { unmounted: '/a b' })).toMatch(/^[^"]* is not mounted. Run as root: mount '\/a b'$/)
+  }
+})
+
+test('a missing mount is an obstacle even if the server can write to the mount point', () => {
+  const unmount = (start) => Object.assign(start.logs, { dataFiles: [], unmounted: '/l' })
+  expect(judged(unmount).obstacles).toMatchObject([{ code: 'data.missing', effect: 'fails' }])
 })
 
 test('an old listing shows no obstacle in the files of one user, whatever its name', () => {

@@ -37,7 +37,8 @@ async function applyRemedies(options: RepairOptions): Promise<readonly string[] 
   const steps: string[] = []
   for (let step = 0; step < MAX_STEPS; step++) {
     const { prediction, remedies, loss } = await diagnose(options)
-    const [first] = remedies
+    // The check of the mount changes nothing.
+    const first = remedies.find(({ command }) => command !== 'df -h')
     const at = `${prediction.outcome} ${prediction.reason ?? ''} ${prediction.lastZxid} loss ${loss.length}`
     if (first === undefined) return prediction.outcome === 'serves' ? undefined : [...steps, at]
     steps.push(`${at}: ${first.code ?? first.command}`)

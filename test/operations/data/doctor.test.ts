@@ -408,8 +408,9 @@ test('moves data that no server reads into place, or names its directory', async
   expect(await first(copy, { logDir: copy })).toMatchObject([0n, true, ['warning'], undefined])
   rmSync(copy, { recursive: true })
   const options = { role: 'standalone' } as const
-  const made = { command: `mkdir -p ${join(beside, 'version-2')}` }
-  expect(await first(beside, options)).toMatchObject([0n, false, ['error'], made])
+  expect(await first(beside, options)).toMatchObject([0n, false, ['error'], { command: 'df -h' }])
+  const made = { command: `mkdir -p ${join(beside, 'version-2')}`, why: expect.stringContaining('starts empty') }
+  expect((await doctor(beside, options)).remedies[1]).toMatchObject(made)
   mkdirSync(join(beside, 'version-2'))
   expect(await first(beside, options)).toMatchObject([0n, false, ['error'], { code: 'data.elsewhere' }])
   // a server has started without it

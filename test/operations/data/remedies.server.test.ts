@@ -46,7 +46,7 @@ async function words(line: string): Promise<readonly string[]> {
   return stdout.split('\0').slice(0, -1)
 }
 
-const PROGRAMS = ['tar', 'gunzip', 'mkdir', 'chmod', 'chown', 'sed']
+const PROGRAMS = ['tar', 'gunzip', 'mkdir', 'chmod', 'chown', 'sed', 'df']
 
 /** The longest words that name a command. */
 async function commandOf(argv: readonly string[]): Promise<{ command: Command.Class; rest: readonly string[] }> {

@@ -100,6 +100,11 @@ export function plainRequirements(launcher: string | undefined, java: string | u
 }
 
 export function installScript(template: string, values: Readonly<Record<string, string>>): string {
-  const functions = [ownerLibrary(), rendered('config/install-functions.sh', {}), packagedScript('existing')]
+  const functions = [
+    ownerLibrary(),
+    packagedScript('unmounted'),
+    rendered('config/install-functions.sh', {}),
+    packagedScript('existing'),
+  ]
   return rendered(template, { ...values, functions: functions.join('\n').trimEnd() })
 }

@@ -1,6 +1,7 @@
 /* Reports what the check of permissions assumed about the server's user and mounts. */
 
 import { readOnlyFinding } from '../../../datadir/access/access-findings.ts'
+import { accessAdvice } from '../../../datadir/access/remedies.ts'
 import { isAssumedRoot } from '../../../datadir/access/server-user.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
@@ -14,8 +15,7 @@ import type { AccessJudgement } from './judge-access.ts'
  * copy of a member's files, and is empty for local files.
  */
 export function mismatchFindings(
-  { user, obstacles, unknowns }: AccessJudgement,
-  fixCommands: readonly string[],
+  { user, obstacles, unknowns, directories }: AccessJudgement,
   copyRoot: string,
 ): readonly Finding[] {
   if (user === undefined || user.doubt !== undefined) return []
@@ -33,7 +33,8 @@ export function mismatchFindings(
   const assumption = `the server is assumed to run as uid ${uid} (${source})`
   if (foreignPaths.length > 0) {
     const message = `${assumption}, but this path has another owner`
-    const remedy = `If that is wrong, pass --user. Otherwise run: ${fixCommands.join(' && ')}`
+    const advice = accessAdvice(obstacles, user, directories, (script) => `Otherwise run: ${script}`)
+    const remedy = `If that is wrong, pass --user. ${advice}`
     return [blockedPathsFinding(foreignPaths, uid, message, remedy)]
   }
 

@@ -2,10 +2,11 @@
 
 import { basename, dirname } from 'node:path'
 import { obstacleFindings, unknownUser } from '../../../datadir/access/access-findings.ts'
+import { type EmptyDirectory, emptyDirectoryOf } from '../../../datadir/access/empty-start.ts'
 import { isGranted } from '../../../datadir/access/local-files.ts'
 import type { Obstacle } from '../../../datadir/access/obstacles.ts'
 import { READ } from '../../../datadir/access/permissions.ts'
-import { type AccessFix, accessFixes } from '../../../datadir/access/remedies.ts'
+import { type AccessFix, accessAdvice, accessFixes } from '../../../datadir/access/remedies.ts'
 import { isAssumedRoot, type ServerUser } from '../../../datadir/access/server-user.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from '../../../datadir/resolve/fact.ts'
 import { unknownFinding } from '../../../datadir/resolve/findings.ts'
@@ -26,6 +27,8 @@ export interface Access {
   readonly obstacles: readonly Obstacle[]
   /** The commands for root that remove the obstacles of ownership. */
   readonly fixes: readonly AccessFix[]
+  /** A directory without data, whose mount must be checked before an obstacle is removed. */
+  readonly emptyDirectory: EmptyDirectory | undefined
   /** Why the server stops before it loads its data, and why after that. */
   readonly refusals: { readonly before: Refusal | null; readonly after: Refusal | null }
   /** The paths that the server may not read. */
@@ -49,19 +52,20 @@ export function examineAccess(trial: Trial, options: AccessOptions & DoctorArgum
   requireCallerAccess(trial, denied, options)
 
   const fixes = user === undefined ? [] : accessFixes(obstacles, user, dataDirectories)
-  const commands = fixes.map(({ command }) => command)
-  const remedy = commands.length === 0 ? undefined : `Run as root: ${commands.join(' && ')}`
+  const remedy = accessAdvice(obstacles, user, judgement.directories)
+  const hasRemedy = ({ code, denial }: Obstacle): boolean => code === 'data.missing' || denial?.blocker !== undefined
   return {
     user: userFact(user),
     unknowns,
     obstacles,
     fixes,
+    emptyDirectory: emptyDirectoryOf(judgement.directories),
     refusals: refusalsOf(obstacles, trial),
     denied,
     isRemote: options.remote !== undefined,
     findings: [
-      ...obstacleFindings(obstacles, 'the server', ([first]) => (first!.denial?.blocker ? remedy : undefined)),
-      ...mismatchFindings(judgement, commands, copyRoot),
+      ...obstacleFindings(obstacles, 'the server', ([first]) => (hasRemedy(first!) ? remedy : undefined)),
+      ...mismatchFindings(judgement, copyRoot),
       ...unknowns.map((fact) => unknownFinding(fact)),
       ...mountFindings(judgement, serverPaths, options.assumeWritable ?? false),
     ],

@@ -19,6 +19,7 @@ import { suspiciousEpochFindings } from './epochs.ts'
 import { isHarmless } from './harmless.ts'
 import { historyFindings } from './history.ts'
 import { findingsOf } from './judge-findings.ts'
+import { withMountFirst } from './mount-first.ts'
 import { myidFindings } from './own-id.ts'
 import { peerLogDirectories } from './peers.ts'
 import { uncheckedPorts } from './ports.ts'
@@ -134,7 +135,8 @@ async function selectRemedies(
   const qualification = qualify(trials, [...interruptedRepairs, ...(await proposalsFor(context))], context.given)
   const { blocking, proposals: repairs } = qualification
   const prerequisites = blocking.length > 0 ? [] : await prerequisitesOf(access, context, repairs)
-  return { proposals: [...prerequisites, ...repairs].map(withPrivileges(context.serverPaths)), qualification }
+  const proposals = withMountFirst([...prerequisites, ...repairs], access.emptyDirectory)
+  return { proposals: proposals.map(withPrivileges(context.serverPaths)), qualification }
 }
 
 /** Finds the faults that a server does not notice at startup: suspicious epochs, a wrong myid and missing logs. */

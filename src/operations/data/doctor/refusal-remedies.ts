@@ -125,10 +125,8 @@ async function forSetupRefusal({ code, file }: Refusal, context: RemedyContext):
   switch (code) {
     case 'data.mixed':
       return [await misplacedFilesProposal(context, code, file!)]
-    case 'data.missing': {
-      const why = 'only if it should be empty: check the mount first'
-      return [createDirectoryProposal(context, file!, 'no existing data', why)]
-    }
+    case 'data.missing':
+      return [createDirectoryProposal(context, file!, NOTHING, 'creates the directory')]
     case 'data.unreadable':
       // A listed file that does not exist is a dangling symbolic link.
       return existsSync(file!) ? [] : badLogProposals(context, file!)

@@ -5,7 +5,7 @@ import { DEFAULT_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import { assumptionFindings, obstacleFindings } from '../../../datadir/access/access-findings.ts'
 import { type ListedDirectories, parseListing } from '../../../datadir/access/ls-listing.ts'
 import { judgeStart } from '../../../datadir/access/obstacles.ts'
-import { accessCommands } from '../../../datadir/access/remedies.ts'
+import { accessAdvice } from '../../../datadir/access/remedies.ts'
 import { numberIn } from '../../../datadir/startup/epoch/files.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
@@ -112,11 +112,10 @@ export function accessFindings(id: number, { user, dataDir, dataLogDir }: Listed
   if (dataDir === undefined || dataLogDir === undefined) return []
   const release = releaseOf(DEFAULT_RELEASE_LINE)!
   const { obstacles } = judgeStart({ release, role: 'quorum', snapshots: dataDir, logs: dataLogDir })
-  const findings = obstacleFindings(obstacles, `server ${id}`, (group) => {
-    const commands = user === undefined ? [] : accessCommands(group, user, [dataDir.path, dataLogDir.path])
-    if (commands.length === 0) return undefined
-    return `If ${user!.source} is the server's user, run "${commands.join(' && ')}" as root.`
-  })
+  const instruct = (script: string): string => `If ${user!.source} is the server's user, run "${script}" as root.`
+  const findings = obstacleFindings(obstacles, `server ${id}`, (group) =>
+    accessAdvice(group, user, [dataDir, dataLogDir], instruct),
+  )
   return [...findings, ...assumptionFindings(user, [dataLogDir, dataDir])].map((finding) => ({
     ...finding,
     member: String(id),

@@ -1,0 +1,61 @@
+/* Runs the commands that data doctor and data repair print, under a forking unit that restarts its server. */
+import { expect, test } from 'vitest'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deployments/deploy-layout.ts'
+import type { Host } from '../../helpers/hosts/host.ts'
+import { PACKAGE } from '../../helpers/hosts/network.ts'
+import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+
+const DATA = '/data/zookeeper'
+const LIMIT = { timeout: 900_000 }
+
+/** The unit then restarts its server for ever. */
+async function prepare(host: Host): Promise<void> {
+  await host.write(
+    '/etc/systemd/system/zk.service.d/always.conf',
+    '[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=always\nRestartSec=2\n',
+  )
+}
+
+const deploy = (members: number): Promise<LayoutEnsemble> =>
+  deployLayout('forking', { members, prepare, memberZkops: PACKAGE })
+
+async function outputOf(host: Host, line: string, user = 'root'): Promise<string> {
+  const { stdout, stderr } = await host.run(line, { user })
+  return stdout + stderr
+}
+
+describeOnHosts('printed advice passes the gates of the start that it leads to', () => {
+  test.runIf(FULL)('a volume that is not mounted is mounted, and a new disk is resynced', LIMIT, async () => {
+    await using ensemble = await deploy(3)
+    const { operator } = ensemble
+    const host = ensemble.host(1)
+    // Without its myid, the server cannot be found by its id.
+    await ensemble.writeInventory({ config: ensemble.layout.config })
+    await operator.must('zkops znode create /app kept --execute', { user: 'admin' })
+    await host.must(`systemctl stop zk && mv ${DATA} /srv/volume && mkdir ${DATA}
+      echo '/srv/volume ${DATA} none bind,nofail 0 0' >>/etc/fstab; systemctl start --no-block zk`)
+
+    const outputs = [
+      await outputOf(host, 'zkops data doctor'),
+      await outputOf(host, 'zkops data repair --execute'),
+      await outputOf(host, 'zkops data repair /opt/zookeeper/conf/zoo.cfg --execute'),
+      await outputOf(operator, 'zkops data doctor --member 1', 'admin'),
+      await outputOf(operator, 'zkops data repair --member 1 --remedy data.resync --execute', 'admin'),
+    ]
+    for (const output of outputs) {
+      expect(output).toContain(`mount ${DATA}`)
+      expect(output).not.toMatch(/chown|install -d|mkdir/)
+    }
+    await host.must(/mount \/[\w/]+/.exec(outputs[0]!)![0])
+    await ensemble.serving()
+
+    await host.must(
+      `systemctl stop zk && umount ${DATA} && mount -t tmpfs -o mode=755 new ${DATA}; systemctl start --no-block zk`,
+    )
+    expect(await outputOf(host, 'zkops data doctor')).toMatch(/1\. df -h.*chown.*starts empty/s)
+    const refusal = await outputOf(operator, 'zkops data repair --member 1 --execute', 'admin')
+    await operator.must(`${/run: (zkops .*)/.exec(refusal)![1]} --execute`, { user: 'admin' })
+    expect(await host.must('zkops znode get /app --connect localhost:2181')).toContain('kept')
+  })
+})
