@@ -19,7 +19,7 @@ export function backupSettings({ listed, ...options }: RepositoryOptions): Inven
   if (repo === undefined) {
     throw new ZkopsError('usage', 'no backup repository specified', {
       missing: 'argument',
-      hint: 'Pass --repo DIR or --repo s3://bucket/prefix, or set backup.repo for the ensemble in zkops.yaml.',
+      hint: 'Pass --repo DIR or --repo s3://bucket/prefix.',
     })
   }
   return {

@@ -7,16 +7,19 @@ import { type ChosenTarget, onChosenTarget } from '../support/chosen-target.ts'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import { temporaryNameNotes, withArchivePaths } from '../support/extracted-archives.ts'
 import type { Finding, Severity } from '../support/finding.ts'
+import { type MemberCopy, onMemberCopies } from '../support/member-copies.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { noProgress, type Progress, type TaskContext } from '../support/progress.ts'
-import { selectorOf } from '../support/selector.ts'
 import { setCommandSignal, shutDown } from '../support/shutdown.ts'
 import type { ParsedTime } from '../support/time.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
 import { onWarning, warn } from '../support/warn.ts'
 import type { InputNeed } from '../target/default-input.ts'
 import { Resolver } from '../target/resolver.ts'
-import { accessHint } from './access-hint.ts'
+import { permissionHint } from './advice/access.ts'
+import { completeResult, completeText } from './advice/complete.ts'
+import { type Invocation, programWords } from './advice/invocation.ts'
+import { otherHostsText, otherMembersText } from './advice/other-members.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
 import { type SelectingFlags, withDefaultInput } from './default-input.ts'
 import { describeError } from './error-text.ts'
@@ -24,7 +27,6 @@ import { ExitCode } from './exit-codes.ts'
 import { type InputFlags, inputOf } from './flags/input.ts'
 import type { LiveFlags } from './flags/live.ts'
 import { resetStartTime } from './flags/time.ts'
-import { otherHostsText, otherMembersText } from './other-members.ts'
 import type { Program, QuickConfig } from './program.ts'
 import { abortOnSignals } from './signals.ts'
 import { exitProcess, isAnyTerminalHungUp } from './terminal/exit.ts'
@@ -93,6 +95,7 @@ export abstract class ZkopsCommand extends Command {
   /** The server that was found on this host or at an address. */
   protected chosenTarget: ChosenTarget | undefined
   protected targets = new Resolver()
+  private readonly copies: MemberCopy[] = []
   private exitsAfterOutput = false
   private isTextOutput = true
   protected isInShell = false
@@ -147,7 +150,7 @@ export abstract class ZkopsCommand extends Command {
     setCommandSignal(this.signal)
     abortOnSignals(this.controller, () => this.interruptPart())
     onWarning((text) =>
-      this.note(`${this.stderrTerminal.style.color.yellow('warning:')} ${printable(text)}`, 'warning'),
+      this.note(`${this.stderrTerminal.style.color.yellow('warning:')} ${printable(this.advice(text))}`, 'warning'),
     )
   }
 
@@ -167,6 +170,8 @@ export abstract class ZkopsCommand extends Command {
     this.isTextOutput = !this.jsonEnabled() && ['', 'text'].includes(format)
     warnAssumedUtc(output.flags)
     onChosenTarget((target) => this.recordTarget(target, output.flags as OutputFlags))
+    onMemberCopies((copies) => this.copies.push(...copies))
+    this.targets.selectMember((output.flags as SelectingFlags).member)
 
     if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
     // An input in an archive is extracted to a temporary file. The output shows its path in the archive instead.
@@ -210,11 +215,37 @@ export abstract class ZkopsCommand extends Command {
   }
 
   protected get stdoutTerminal(): Terminal {
-    return terminalOf(process.stdout, this.globals)
+    const terminal = terminalOf(process.stdout, this.globals)
+    return { ...terminal, style: { ...terminal.style, advice: (text) => this.advice(text) } }
   }
 
   protected get stderrTerminal(): Terminal {
     return terminalOf(process.stderr, this.globals)
+  }
+
+  private get invocation(): Invocation {
+    const { selection, member } = this.targets
+    const knowsOnlyPorts = selection?.source === 'connect' || selection?.source === 'config'
+    return {
+      command: this.id ?? '',
+      argv: this.argv,
+      takesSudo: 'sudo' in this.ctor.flags && !this.followsFiles,
+      program: programWords(process.env),
+      selection,
+      member,
+      lacksRoot: this.chosenTarget?.lacksRoot ?? false,
+      widerAddress: knowsOnlyPorts ? selection.address : this.chosenTarget?.widerAddress,
+      copies: this.copies,
+    }
+  }
+
+  /** Completes the advice in a result for this run. `present`, `report` and --json do so by themselves. */
+  protected completed<Result>(result: Result): Result {
+    return completeResult(result, this.invocation)
+  }
+
+  protected advice(text: string): string {
+    return completeText(text, this.invocation)
   }
 
   /** Prints the text form of a bounded result. Does nothing under `--json`. */
@@ -224,7 +255,7 @@ export abstract class ZkopsCommand extends Command {
 
   /** Prints the text form of a result, and returns the result for `--json`. */
   protected present<Result>(result: Result, render: (result: NoInfer<Result>, style: Style) => string): Result {
-    this.print(render(result, this.stdoutTerminal.style))
+    if (!this.jsonEnabled()) this.print(render(this.completed(result), this.stdoutTerminal.style))
     return result
   }
 
@@ -247,7 +278,7 @@ export abstract class ZkopsCommand extends Command {
   /** Prints a stream command's findings to stderr. A bounded result contains its own findings. */
   protected report(findings: readonly Finding[]): void {
     const { style } = this.stderrTerminal
-    for (const finding of findings) this.note(findingText(finding, style).trimEnd(), finding.severity)
+    for (const finding of this.completed(findings)) this.note(findingText(finding, style).trimEnd(), finding.severity)
   }
 
   /** Like `report`, but flushes stdout first so that the findings follow the output. */
@@ -256,28 +287,22 @@ export abstract class ZkopsCommand extends Command {
     this.report(findings)
   }
 
-  /** Prints the same command with more access, if that may resolve the error or refusal with this code. */
-  protected suggestAccess(code: string): void {
-    if (this.chosenTarget === undefined) return
-    const hint = accessHint(code, this.chosenTarget, {
-      command: this.id ?? '',
-      argv: this.argv,
-      takesSudo: 'sudo' in this.ctor.flags && !this.followsFiles,
-    })
+  /** Prints the same command with root, if that may resolve the error or refusal with this code and text. */
+  protected suggestAccess(code: string, text = ''): void {
+    const hint = permissionHint(code, text, this.invocation)
     this.sink?.flush()
     if (hint !== undefined) this.note(`→ ${printable(hint)}`, 'error')
   }
 
   /** Says that the result covers only this host, if an address would reach further members. */
   protected noteOtherHosts(): void {
-    this.noteCoverage(otherHostsText(this.chosenTarget, { command: this.id ?? '', argv: this.argv }))
+    this.noteCoverage(otherHostsText(this.invocation))
   }
 
   /** Says that the result covers one member, if the command has chosen it. `flags` include the default input. */
-  protected async noteOtherMembers(typedFlags: SelectingFlags, flags: SelectingFlags): Promise<void> {
+  protected noteOtherMembers(typedFlags: SelectingFlags, flags: SelectingFlags): void {
     if (typedFlags.member !== undefined || typeof flags.member !== 'number') return
-    const { servers } = await this.targets.hosts(selectorOf(flags))
-    this.noteCoverage(otherMembersText(flags.member, servers, { command: this.id ?? '', argv: this.argv }))
+    this.noteCoverage(otherMembersText(flags.member, this.invocation))
   }
 
   /** The note follows a result in text, so that a job which discards stdout sends no mail for it. */
@@ -302,7 +327,7 @@ export abstract class ZkopsCommand extends Command {
 
   protected override logJson(json: unknown): void {
     // oclif calls this after finally(), so the output has to be flushed here.
-    writeJson(json, this.output.write)
+    writeJson(this.completed(json), this.output.write)
     this.output.flush()
   }
 
@@ -316,6 +341,7 @@ export abstract class ZkopsCommand extends Command {
       argv,
       usage,
       hasTarget: this.chosenTarget !== undefined,
+      advice: (text) => this.advice(text),
     })
     process.exitCode = exitCode
     // The error has to reach stderr even if stdout is closed.
@@ -323,7 +349,7 @@ export abstract class ZkopsCommand extends Command {
     if (this.jsonEnabled()) this.logJson(json)
     this.sink?.flush()
     writeAll(STDERR_FD, Buffer.from(withArchivePaths(text(this.stderrTerminal.style))))
-    this.suggestAccess(json.error.code)
+    this.suggestAccess(json.error.code, error instanceof ZkopsError ? `${error.message} ${error.hint}` : '')
     return undefined
   }
 

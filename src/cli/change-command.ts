@@ -55,12 +55,12 @@ export abstract class ChangeCommand extends ZkopsCommand {
     confirmation: string | null = null,
   ): Promise<PlanResult | ChangeResult> {
     const { plan, refused, findings } = change
-    const planResult: PlanResult = { plan, refused, findings }
+    const planResult: PlanResult = this.completed({ plan, refused, findings })
     const { style } = this.stdoutTerminal
     this.print(this.planText(planResult))
     if (refused !== null) {
       this.repeatIfUnread((errorStyle) => planText(planResult, errorStyle))
-      this.suggestAccess(refused.code)
+      this.suggestAccess(refused.code, refused.why)
       process.exitCode = ExitCode.Refused
       return flags.execute ? { ...planResult, outcome: 'refused', ...NOTHING_APPLIED } : planResult
     }
@@ -74,7 +74,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
 
     // The plan has to precede the progress messages when both streams share a pipe.
     this.output.flush()
-    const applied = await change.apply()
+    const applied = this.completed(await change.apply())
     const hasStopped = applied.stopped !== undefined
     const result: ChangeResult = { ...planResult, outcome: hasStopped ? 'stopped' : 'done', ...applied }
     process.exitCode = hasStopped ? ExitCode.Stopped : ExitCode.Ok

@@ -22,7 +22,9 @@ export async function withDefaultInput<Flags extends SelectingFlags>(
 ): Promise<Flags> {
   if ([flags.member, flags.config, flags['log-dir'], ...paths].some((value) => value !== undefined)) return flags
   const { findDefaultInput } = await import('../target/default-input.ts')
-  return { ...flags, ...(await findDefaultInput(selectorOf(flags), need, targets)) }
+  const input = await findDefaultInput(selectorOf(flags), need, targets)
+  targets.selectMember(input.member)
+  return { ...flags, ...input }
 }
 
 /** The default input of a reader, in the form that `openInput` takes. */
@@ -62,5 +64,6 @@ export function defaultAddress({ search: { environment } }: Resolver): string {
 }
 
 function filesOf({ config, member, ...selector }: DefaultInput, targets: Resolver) {
+  targets.selectMember(member)
   return { config, member: member === undefined ? undefined : { target: targets.lazy(selector), ids: [member] } }
 }

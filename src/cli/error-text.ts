@@ -32,9 +32,12 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
   const exitCode = exitCodeOf(error)
   const { code, offset } = error
   const redactedError = redactError(error, { argv: [], environment: process.env, ...context })
-  const { message, file, stack: trace } = redactedError
-  const hint =
+  const { file, stack: trace } = redactedError
+  const { advice = (text) => text } = context
+  const message = advice(redactedError.message)
+  const bareHint =
     code === 'usage' || code === 'input.missing' ? usageHint(error, redactedError, context) : redactedError.hint
+  const hint = bareHint && advice(bareHint)
   return {
     exitCode,
     json: { error: { code, message, hint, file, offset } },

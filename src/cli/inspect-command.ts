@@ -24,7 +24,7 @@ export abstract class InspectCommand extends ZkopsCommand {
 
   /** Prints the result as text, sets the exit code and returns the result. */
   protected show<Entry>(result: Parameters<typeof inspectionText<Entry>>[0], view: View<Entry>): typeof result {
-    if (!this.jsonEnabled()) this.print(inspectionText(result, view, this.stdoutTerminal.style))
+    this.present(result, (completed, style) => inspectionText(completed, view, style))
     process.exitCode = exitCodeOfFindings(result.findings)
     return result
   }

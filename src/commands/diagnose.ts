@@ -105,7 +105,7 @@ export default class Diagnose extends ZkopsCommand {
       ...this.context,
     })
 
-    if (!this.jsonEnabled()) this.print(diagnoseText(result, this.stdoutTerminal.style, flags.all))
+    this.present(result, (completed, style) => diagnoseText(completed, style, flags.all))
     if (hasOnlyNotes(result)) this.noteOtherHosts()
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
       const { diagnosePage } = await import('../render/diagnose/page.ts')

@@ -44,10 +44,8 @@ export async function judgeRoute(route: CommandRoute, options: ExecutorOptions):
   }
   if (result.state === 'unreachable' && required) {
     const lostHostAdvice = member.up ? '' : ' If that host is lost, see: zkops help replace-a-dead-disk'
-    // If a discovery found no route, there is no zkops.yaml, and the detail has the reason.
-    const execAdvice = route.hasKnownProblem
-      ? ''
-      : ' Correct exec in zkops.yaml: it must run a shell command without a prompt.'
+    // If a discovery found no route, the detail has the reason.
+    const execAdvice = route.hasKnownProblem ? '' : ' That command must run a shell on the member without a prompt.'
     return refuse(route, 'executor', `${result.detail}.${execAdvice}${advice}${lostHostAdvice}`)
   }
   return judgeIdentity(route, result, peers, options)
@@ -76,11 +74,7 @@ function judgeIdentity(
     }
   }
   const accept = options.accept === undefined ? '' : `, or pass --accept ${RISK}`
-  return refuse(
-    route,
-    RISK,
-    `${message}.${podAdvice(route)} Make myid readable through exec and dataDir in zkops.yaml${accept}`,
-  )
+  return refuse(route, RISK, `${message}.${podAdvice(route)} Make myid readable for the remote command${accept}`)
 }
 
 function probePeers(

@@ -21,9 +21,11 @@ import { type Subject, writtenActions } from '../hosts/supervisor/subject.ts'
 import { type WrittenCommands, withStopAndStart } from '../hosts/supervisor/written.ts'
 import { containerOf } from '../net/platform/container.ts'
 import { pinCommand } from '../net/platform/pin-commands.ts'
-import { type CommandValues, SUDO_EXEC } from '../net/remote/command.ts'
+import type { CommandValues } from '../net/remote/command.ts'
 import { refuseLiteralSecret } from '../net/remote/written-secret.ts'
 import type { SandboxSpec } from '../sandbox/state.ts'
+import { GET_HOSTS, GET_ROOT, ONLY_ROOT } from '../support/advice.ts'
+import { capitalized } from '../support/capitalized.ts'
 import { type Refusal, refusal } from '../support/change.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { ownNames } from '../support/own-names.ts'
@@ -127,13 +129,8 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     restart(member) {
       const actions = restartActions(supervisor(member))
       if (actions !== undefined) return actions
-      const flag = "pass --exec 'ssh {host} COMMAND' with the command that restarts it"
-      throw noCommandError(
-        member.id,
-        'restarted',
-        supervisor(member),
-        `Set restart (or stop and start) in zkops.yaml, or ${flag}`,
-      )
+      const alternative = "Pass --exec 'ssh {host} COMMAND' with the command that restarts it, or "
+      throw noCommandError(member.id, 'restarted', supervisor(member), 'restart (or stop and start)', alternative)
     },
     executor: (member, purpose) => memberExecutor(member, purpose, options),
     isLocal: ({ host }) => ownNames().has(host),
@@ -193,19 +190,32 @@ export function restartActions({ restart, stop, start }: Supervisor): readonly M
   return stop && start ? [stop, start] : undefined
 }
 
-const whyOf = ({ doubt }: Supervisor): string => doubt ?? 'no command is configured'
+const whyOf = ({ doubt }: Pick<Supervisor, 'doubt'>): string => doubt ?? 'there is no access to its host'
 
-/** `remedy` names the fields of the inventory that supply the command. */
-export function noCommandError(id: number, what: string, supervisor: Supervisor, remedy: string): ZkopsError {
+/** A clause. `fields` are those of the inventory that would supply the command. */
+function wayToCommand({ doubt }: Pick<Supervisor, 'doubt'>, fields: string): string {
+  if (doubt === undefined) return GET_HOSTS
+  return doubt.includes(ONLY_ROOT) ? GET_ROOT : `set ${fields} in zkops.yaml (zkops help inventory)`
+}
+
+/** `alternative` precedes the advice, unless root is all that is missing. */
+export function noCommandError(
+  id: number,
+  what: string,
+  supervisor: Supervisor,
+  fields: string,
+  alternative = '',
+): ZkopsError {
+  const way = wayToCommand(supervisor, fields)
   return new ZkopsError('usage', `server ${id} cannot be ${what}: ${whyOf(supervisor)}`, {
-    hint: `${remedy}. With --connect ssh://HOST --sudo, or "${SUDO_EXEC}", zkops finds a unit or start script itself (zkops help inventory).`,
+    hint: `${capitalized(way === GET_ROOT ? way : alternative + way)}.`,
   })
 }
 
-export function noServiceRefusal(name: string, { doubt }: Pick<Supervisor, 'doubt'>, alternative = ''): Refusal {
-  const why = doubt === undefined ? '' : `: ${doubt}`
-  const remedy = `Set stop and start in zkops.yaml (zkops help inventory)${alternative}`
-  return refusal('no-executor', `cannot stop and start ${name}${why}. ${remedy}`)
+/** `alternative` precedes the advice. */
+export function noServiceRefusal(name: string, supervisor: Pick<Supervisor, 'doubt'>, alternative = ''): Refusal {
+  const advice = capitalized(alternative + wayToCommand(supervisor, 'stop and start'))
+  return refusal('no-executor', `cannot stop and start ${name}: ${whyOf(supervisor)}. ${advice}`)
 }
 
 /** The values of placeholders such as `{host}` in a command. The inventory outranks the server's report. */

@@ -1,6 +1,6 @@
 import type { Target } from '../config/inventory/target.ts'
 
-export type CommandTarget = Pick<Target, 'servers' | 'flags'>
+export type CommandTarget = Pick<Target, 'servers'>
 
 /**
  * Completes a command such as `data purge --keep 3`, so that it changes the member from this machine. Undefined unless
@@ -12,19 +12,14 @@ export function memberCommand(
   id: number | null,
 ): string | undefined {
   if (target === undefined) return undefined
-  const { servers, flags } = target
+  const { servers } = target
   const isStandalone = !id && servers.length === 1
   const server = isStandalone ? servers[0] : servers.find((listed) => listed.id === id)
-  return server?.exec ? `zkops ${command}${flags} --member ${server.id}` : undefined
+  return server?.exec ? `zkops ${command} --member ${server.id}` : undefined
 }
 
 /** The command that prepares the target for reconfig. It creates a superuser only if it can reach the members' hosts. */
-export function enableCommand({
-  flags,
-  auth,
-  servers,
-  source,
-}: Pick<Target, 'flags' | 'auth' | 'servers' | 'source'>): string {
+export function enableCommand({ auth, servers, source }: Pick<Target, 'auth' | 'servers' | 'source'>): string {
   const reachesHosts = source.kind === 'host' || (servers.length > 0 && servers.every(({ exec }) => exec !== null))
-  return `zkops reconfig enable${flags}${auth === null && !reachesHosts ? ' --auth-user super' : ''}`
+  return `zkops reconfig enable${auth === null && !reachesHosts ? ' --auth-user super' : ''}`
 }

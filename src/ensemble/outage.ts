@@ -84,11 +84,11 @@ export function noQuorumHint(observed: Observed): string {
   return `${startAdvice}, beginning with those that ran most recently. ${keepDataAdvice}`
 }
 
-/** The error of a command that needs a response from some member. `flags` is appended to the suggested command. */
-export function noAnswerError(name: string, observed: Observed, flags: string): ZkopsError {
+/** The error of a command that needs a response from some member. */
+export function noAnswerError(name: string, observed: Observed): ZkopsError {
   const failure = observed.members.flatMap(({ failures }) => failures.at(-1) ?? [])[0]
   const why = failure?.message
-  const statusHint = `For the error of each member, run: zkops ensemble status${flags}`
+  const statusHint = 'For the error of each member, run: zkops ensemble status'
   const remedy = platformRemedy(observed.members)
   if (isCutOff(observed)) {
     const message = `${name}: ${CUT_OFF} (${why})`

@@ -1,4 +1,4 @@
-/* A remedy with a live command is a function, which is worded once the target is known. */
+/* A remedy that depends on the member or on the access to its host is a function, which is worded once these are known. */
 import { ASK_DIAGNOSE } from '../support/advice.ts'
 import type { Finding } from '../support/finding.ts'
 import { quoted } from '../support/shell-words.ts'
@@ -11,24 +11,25 @@ export interface Commands {
   /** Restarts the member of the finding, or all members. */
   readonly restart: string
   readonly forecast: string
-  /** Completes a command, such as `health certs`, with the target, login and TLS flags. */
-  live(command: string): string
+  readonly certs: string
 }
 
 export type Remedy = string | ((commands: Commands) => string)
 
-export interface RemedyTarget extends Pick<Target, 'flags'>, Partial<Pick<Target, 'servers'>> {
+export interface RemedyTarget extends Partial<Pick<Target, 'servers'>> {
   /** The check's state file, which forecasts read. */
   readonly state?: string | undefined
+  /** The zoo.cfg of a run that has no ensemble. */
+  readonly config?: string | undefined
   /** Remedies do not refer to `diagnose`, because it is running or does not apply. */
   readonly omitsDiagnose?: boolean | undefined
 }
 
 const hasExec = ({ servers = [] }: RemedyTarget): boolean => servers.some(({ exec }) => exec)
 
-/** The command that plans the recovery. It takes a zoo.cfg as an argument. */
+/** The command that plans the recovery. */
 export function diagnoseCommand(target: RemedyTarget): string {
-  return `zkops diagnose${hasExec(target) ? ' --collect' : ''}${target.flags.replace(' --config ', ' ')}`
+  return `zkops diagnose${hasExec(target) ? ' --collect' : ''}`
 }
 
 function diagnoseAdvice(target: RemedyTarget): string {
@@ -40,12 +41,11 @@ function diagnoseAdvice(target: RemedyTarget): string {
 /** Without a target, this is the text for `zkops explain`. */
 export function remedyText(remedy: Remedy, target?: RemedyTarget, member = ''): string {
   if (typeof remedy === 'string') return remedy
-  const live = (command: string): string => `zkops ${command}${target?.flags ?? ''}`
   return remedy({
     askDiagnose: target === undefined ? ASK_DIAGNOSE : diagnoseAdvice(target),
-    restart: live('roll restart') + (/^[1-9]\d*$/.test(member) ? ` --member ${member}` : ''),
-    forecast: live('health forecast') + (target?.state === undefined ? '' : ` --state ${quoted(target.state)}`),
-    live,
+    restart: `zkops roll restart${/^[1-9]\d*$/.test(member) ? ` --member ${member}` : ''}`,
+    certs: `zkops health certs${target?.config === undefined ? '' : ` ${quoted(target.config)}`}`,
+    forecast: `zkops health forecast${target?.state === undefined ? '' : ` --state ${quoted(target.state)}`}`,
   })
 }
 

@@ -55,8 +55,6 @@ export interface RunningConfig {
   readonly zookeeper: string | null
   /** The release of a member, if it is newer than every release line that zkops knows. */
   readonly newerRelease: string | null
-  /** The flags that select the same ensemble in other commands. */
-  readonly flags: string
   readonly findings: readonly Finding[]
 }
 
@@ -67,11 +65,7 @@ export async function runningConfig(foundTarget: FoundTarget, signal: AbortSigna
   const respondingMembers = overview.members.filter(({ answer }) => answer !== null)
   const silentMembers = overview.members.filter(({ answer }) => answer === null)
   if (respondingMembers.length === 0) {
-    throw noAnswerError(
-      name,
-      { ...overview, members: await markTlsProblems(silentMembers, access) },
-      foundTarget.target.flags,
-    )
+    throw noAnswerError(name, { ...overview, members: await markTlsProblems(silentMembers, access) })
   }
 
   const releaseLines = new Set(respondingMembers.map(({ answer }) => releaseOf(answer?.version ?? '')?.line ?? null))
@@ -84,7 +78,6 @@ export async function runningConfig(foundTarget: FoundTarget, signal: AbortSigna
     silent: silentMembers.map(memberName),
     zookeeper: releaseLines.size === 1 ? [...releaseLines][0]! : null,
     newerRelease: respondingMembers.map(({ answer }) => answer?.version ?? '').find(isNewerLine) ?? null,
-    flags: foundTarget.target.flags,
     findings,
   }
 }

@@ -3,7 +3,7 @@
  * The session is always closed afterwards.
  */
 
-import { clientAddresses } from '../config/inventory/target.ts'
+import { clientAddresses, selectingFlags } from '../config/inventory/target.ts'
 import { type ConnectionEvent, type Session, type SessionOptions, withSession } from '../net/client/session.ts'
 import { isCode, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
@@ -102,8 +102,11 @@ function announceConnection(event: ConnectionEvent): void {
 }
 
 /** The target's command-line flags, with the chroot removed from the value of --connect. */
-export const flagsWithoutChroot = ({ flags, connect }: Target): string =>
-  flags.replace(/ --connect ('[^']*'|\S+)/, () => ` --connect ${quoted(connect.map(hostPort).join(','))}`)
+export const flagsWithoutChroot = (target: Target): string =>
+  selectingFlags(target).replace(
+    / --connect ('[^']*'|\S+)/,
+    () => ` --connect ${quoted(target.connect.map(hostPort).join(','))}`,
+  )
 
 /**
  * If the chroot does not exist, every path is missing, so the error names the chroot instead. Null for any other cause.

@@ -22,11 +22,10 @@ export function lossOf(verdict: StartVerdict): string | undefined {
   return `the transactions after ${hex64(reachedZxid)}, which server ${holder.id} has up to ${hex64(holder.data.lastZxid)}`
 }
 
-/** `flags` select the ensemble, each after a space. `widerCommand` is the same start with access to all hosts. */
+/** `widerCommand` is the same start with access to all hosts. */
 export function startOrderRefusal(
   verdict: StartVerdict,
   accept: readonly string[],
-  flags: string,
   widerCommand?: string,
 ): Refusal | null {
   if (verdict.answer === 'yes' || accept.includes(OLDER_DATA)) return null
@@ -47,12 +46,12 @@ export function startOrderRefusal(
   const { reason, holder, reachedZxid } = verdict
   const name = `server ${holder.id}`
   const problem = `a quorum would continue from ${hex64(reachedZxid)}, but ${name} has data up to ${hex64(holder.data.lastZxid)}`
-  const repair = `zkops data repair${flags} --member ${holder.id}`
+  const repair = `zkops data repair --member ${holder.id}`
   const advice = {
     absent: `To start ${name} first, run: ${repair}`,
     observer: `An observer cannot lead, so restore the ensemble from a backup of ${name}: see "zkops help restore"`,
     outvoted: `Another member has a later epoch, and would win the election. To keep the data of ${name}, run: ${repair} --remedy data.resync-others --accept downtime`,
-    'cut-off': `The running members have not elected ${name}. To find the cause, run: zkops health network${flags}`,
+    'cut-off': `The running members have not elected ${name}. To find the cause, run: zkops health network`,
   }
   return refusal('start-order', `${problem}. ${override}. ${advice[reason]}`)
 }

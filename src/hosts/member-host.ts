@@ -10,8 +10,6 @@ import { ownNames } from '../support/own-names.ts'
 import { quoted } from '../support/shell-words.ts'
 import { changeHost, type HostOutput, queryHost } from './run-script.ts'
 
-export { SUDO_EXEC } from '../net/remote/command.ts'
-
 /** `run` and `read` throw `stopped.command` if the host is unreachable and `refused.executor` if `exec` is unusable. */
 export interface MemberHost {
   run(script: string, input?: string | Uint8Array): Promise<HostOutput>

@@ -35,7 +35,7 @@ function appliesBackupSettings(repo: string, ensembleRepo: string, isEnsembleNam
 async function filesOfTarget(live: TreeEnsemble): Promise<DefaultFiles> {
   const files = await live.files()
   if (files.config !== undefined || files.member !== undefined) return files
-  throw new ZkopsError('usage', 'missing source: pass --from, --member or --repo, or set backup.repo in zkops.yaml', {
+  throw new ZkopsError('usage', 'missing source: pass --from, --member or --repo', {
     missing: 'files',
   })
 }

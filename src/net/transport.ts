@@ -55,9 +55,10 @@ export interface TransportOptions {
 }
 
 export const RELAY_HINT =
-  'Check that exec in zkops.yaml runs a command on this member. The state of the server is unknown.'
+  'Check that the remote command, such as ssh, works for this member. The state of the server is unknown.'
 
-export const relayMessage = (where: string, why: string): string => `cannot connect to ${where} through exec: ${why}`
+export const relayMessage = (where: string, why: string): string =>
+  `cannot connect to ${where} through its host: ${why}`
 
 /** A failure of `exec`, which says nothing about the state of the server. */
 export class RelayError extends ZkopsError {

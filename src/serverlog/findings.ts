@@ -101,7 +101,7 @@ export const SERVER_LOG_FINDINGS = {
     evidence:
       'A long election in which the member hears no peer, while other members are running. A member that cannot resolve the names of its peers is not reported as isolated.',
     remedy:
-      'Check the network, firewall and DNS of that member with zkops health network and an inventory that has exec. If all its paths are open, run zkops roll restart.',
+      'Check the network, firewall and DNS of that member with zkops health network. If all its paths are open, run zkops roll restart.',
     source: 'FastLeaderElection.lookForLeader, QuorumCnxManager.connectOne',
   },
   'diagnose.jvm-pause': {

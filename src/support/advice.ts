@@ -3,10 +3,27 @@
  * remedy names the command that does. test/contract/advice.test.ts enforces this.
  */
 
+import { capitalized } from './capitalized.ts'
+
 /** For a remedy whose target is unknown. It comes last, so that the user can copy the command. */
 export const ASK_DIAGNOSE = 'For the cause and the steps, run: zkops diagnose --collect'
 
 export const ASK_DOCTOR = 'Run zkops data doctor on the directory: it shows the effect on a start, and the repairs.'
+
+/*
+ * Requests for access, as clauses. The command that prints one replaces it with the way that works for its target
+ * (cli/advice/access.ts), so a message states only what is missing.
+ */
+export const GET_HOSTS = 'give zkops access to the hosts, as with --connect ssh://HOST --sudo'
+export const GET_ROOT = 'give zkops the rights of root, as with --sudo'
+export const NEEDS_HOSTS = `${capitalized(GET_HOSTS)}.`
+export const NEEDS_ROOT = `${capitalized(GET_ROOT)}.`
+
+/** The start of every reason that root would remove. */
+export const ONLY_ROOT = 'only root can'
+
+/** An `exec` that reaches a host as root. */
+export const SUDO_EXEC = 'exec: ssh {host} sudo -n sh -c {command}'
 
 /** For a member that has served outside the quorum. */
 export const SET_ASIDE =

@@ -1,7 +1,6 @@
 /* The archives that this process has extracted, so that output can name them instead of temporary directories. */
 
 import type { ArchiveFormat } from './archive-format.ts'
-import { attempt } from './errors.ts'
 
 export interface ExtractedArchive {
   readonly file: string
@@ -17,14 +16,6 @@ const displayNames = new Map<string, string>()
 const notesByDirectory = new Map<string, string>()
 /** The notes about names that text output has used so far. */
 const notesToPrint = new Set<string>()
-const rewrites: Rewrite[] = []
-
-type Rewrite = (text: string, addNote: (note: string) => void) => string
-
-/** Output with a temporary path passes through `rewrite` before the path is replaced. */
-export function registerRewrite(rewrite: Rewrite): void {
-  rewrites.push(rewrite)
-}
 
 export function registerArchive(archive: ExtractedArchive): void {
   archives.push(archive)
@@ -56,9 +47,6 @@ export function extractedArchiveOf(path: string): ExtractedArchive | undefined {
   return archives.find(({ directory }) => `${path}/`.startsWith(`${directory}/`))
 }
 
-/** Matches from the start of a zkops command to the end of the JSON string that contains it. */
-const COMMAND_IN_JSON = /zkops [^"\\]*(?:\\.[^"\\]*)*/g
-
 const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1)
 const escapeHtml = (text: string): string => text.replace(/[&<>"'\\]/g, (char) => `&#${char.charCodeAt(0)};`)
 
@@ -67,24 +55,13 @@ const escapeHtml = (text: string): string => text.replace(/[&<>"'\\]/g, (char) =
  * output, it also collects the notes for `temporaryNameNotes`.
  */
 export function withArchivePaths(output: string, syntax: 'text' | 'json' | 'html' = 'text'): string {
-  if (syntax === 'json') return withDisplayNames(output.replace(COMMAND_IN_JSON, rewriteJsonCommand), escapeJson)
-  if (syntax === 'html') return withDisplayNames(applyRewrites(output), escapeHtml)
+  if (syntax === 'json') return withDisplayNames(output, escapeJson)
+  if (syntax === 'html') return withDisplayNames(output, escapeHtml)
 
-  const text = applyRewrites(output, (note) => notesToPrint.add(note))
   for (const [directory, note] of notesByDirectory) {
-    if (text.includes(directory)) notesToPrint.add(note)
+    if (output.includes(directory)) notesToPrint.add(note)
   }
-  return withDisplayNames(text, (path) => path)
-}
-
-function applyRewrites(output: string, addNote: (note: string) => void = () => {}): string {
-  return rewrites.reduce((text, rewrite) => rewrite(text, addNote), output)
-}
-
-/** The rewrites expect plain text, so the command is unescaped for them. It is kept as it is if that fails. */
-function rewriteJsonCommand(command: string): string {
-  if (!hasTemporaryPath(command)) return command
-  return attempt(() => escapeJson(applyRewrites(JSON.parse(`"${command}"`)))) || command
+  return withDisplayNames(output, (path) => path)
 }
 
 function withDisplayNames(output: string, encode: (path: string) => string): string {

@@ -3,10 +3,10 @@
  * the checks that give such a reason, and print those that give any other.
  */
 export const SETUP_GAPS = {
-  noHost: 'no access to the host: set exec in zkops.yaml',
-  noExec: 'no exec in zkops.yaml',
+  noHost: 'no access to the host',
+  noExec: 'no way to its host',
   noFiles: 'no access to the files of',
-  noConfig: 'zoo.cfg was not found: set config in zkops.yaml',
+  noConfig: 'zoo.cfg was not found',
   noRecovery: 'to compare, pass the recovery directory',
   noLeader: 'leader not reported: add mntr and conf to 4lw.commands.whitelist',
   noMembership: 'no member reports its membership (allow conf in 4lw.commands.whitelist)',
@@ -21,7 +21,8 @@ export const SETUP_GAPS = {
   hiddenFlags: 'a wrapper script or a file that zkops cannot evaluate may add JVM flags',
   ownRestart: 'the restart command can change the JVM flags',
   noProbe: 'the member has neither bash nor an nc that supports -z',
-  noListener: 'exec shows no listener on the election port, so it may not lead into the network of the server',
+  noListener:
+    'the remote command sees no listener on the election port, so it may not run in the network of the server',
   oldRelease: 'the setting requires 3.6 or later',
   noPlan: 'there is no plan',
   unreported: 'servers do not report the value in effect',

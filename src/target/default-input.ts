@@ -7,9 +7,10 @@ import { isAbsolute } from 'node:path'
 import type { TargetBase } from '../config/inventory/build-target.ts'
 import type { LiveOptions, Selector } from '../config/inventory/target.ts'
 import type { FoundServer } from '../ensemble/discovery/report.ts'
+import { findInventory } from '../ensemble/inventory/find.ts'
 import { isLocalHost } from '../hosts/member-host.ts'
 import { reportChosenTarget } from '../support/chosen-target.ts'
-import { ignoreKinds, ZkopsError } from '../support/errors.ts'
+import { attempt, ignoreKinds, ZkopsError } from '../support/errors.ts'
 import { type HostAddress, THIS_HOST } from '../support/host-address.ts'
 import { controlOf } from '../support/owner/control.ts'
 import type { Resolver } from './resolver.ts'
@@ -66,8 +67,11 @@ async function addressedInput(
   if (address.scheme === 'local') {
     const { config, serverUid, hasAllMembers } = await localFiles(address, selector, need)
     if (hasAllMembers) return { connect: THIS_HOST }
-    // The explicit undefined clears --connect when the result is merged into the command's flags.
-    if (config !== undefined) return { config, serverUid, connect: undefined }
+    if (config !== undefined) {
+      targets.selectFilesInPlace(selector.connect)
+      // The explicit undefined clears --connect when the result is merged into the command's flags.
+      return { config, serverUid, connect: undefined }
+    }
   }
   const { addressedMember } = await import('./own-member.ts')
   const target = await targets.hosts(selector)
@@ -83,7 +87,11 @@ async function inputOfThisHost(
   const { hasServer, config, serverUid, hasAllMembers } = await localFiles({ scheme: 'local' }, selector, need)
   if (!hasServer) return undefined
   if (hasAllMembers) return { connect: THIS_HOST }
-  if (config !== undefined) return { config, serverUid }
+  if (config !== undefined) {
+    // A live command would prefer an inventory to this host.
+    targets.selectFilesInPlace(attempt(() => findInventory(targets.search)) ? THIS_HOST : undefined)
+    return { config, serverUid }
+  }
   const { localMember } = await import('./own-member.ts')
   return localMember({ ...selector, connect: THIS_HOST }, targets)
 }

@@ -15,7 +15,9 @@ import type { FoundTarget, LazyTarget, LiveOptions, TargetHosts } from '../confi
 import type { Discovery } from '../ensemble/discovery/model.ts'
 import { type SearchContext, searchContext } from '../ensemble/inventory/search-context.ts'
 import { parseHostAddress } from '../support/host-address.ts'
+import { quoted } from '../support/shell-words.ts'
 import { describeTarget, type ShownTarget } from './describe.ts'
+import type { Selection } from './selection.ts'
 import type { FoundBase } from './sources.ts'
 
 /** One resolver serves one command, or all lines of a shell. It reads each source once. */
@@ -24,6 +26,9 @@ export class Resolver {
   readonly #bases = new Map<string, Promise<FoundBase>>()
   readonly #targets = new Map<string, Promise<FoundTarget>>()
   #chosen: FoundBase | undefined
+  #chosenOptions: LiveOptions = {}
+  #selection: Selection | undefined
+  #member: number | undefined
 
   constructor(search?: SearchContext) {
     this.#givenSearch = search
@@ -36,6 +41,30 @@ export class Resolver {
   /** The target that the command asked for last, which is the one that its plan changes. */
   get shown(): ShownTarget | undefined {
     return this.#chosen && describeTarget(this.#chosen, this.search.home)
+  }
+
+  /** How printed commands select that target again. */
+  get selection(): Selection | undefined {
+    return this.#selection
+  }
+
+  /** The one member that the command works on, by its flag or by default. */
+  get member(): number | undefined {
+    return this.#member
+  }
+
+  selectMember(ids: number | readonly number[] | undefined): void {
+    const [id, ...others] = [ids].flat()
+    this.#member = others.length === 0 ? id : undefined
+  }
+
+  /** Records that the files of this host's server are read in place. `connect` is the address that selects it again. */
+  selectFilesInPlace(connect: string | undefined): void {
+    this.#selection ??= {
+      source: 'host',
+      flags: connect === undefined ? '' : ` --connect ${quoted(connect)}`,
+      servers: [],
+    }
   }
 
   /** Throws `usage.*` if the target is ambiguous or missing, `input.*` if a file cannot be read, and `server.refused`. */
@@ -90,8 +119,12 @@ export class Resolver {
   }
 
   async #choose(options: LiveOptions): Promise<FoundBase> {
-    this.#chosen = await this.#read(options)
-    return this.#chosen
+    const [foundBase, { describeSelection }] = await Promise.all([this.#read(options), import('./selection.ts')])
+    // A request for the hosts carries no login, so it keeps that of an earlier request for the same target.
+    this.#chosenOptions = foundBase === this.#chosen ? { ...this.#chosenOptions, ...options } : options
+    this.#chosen = foundBase
+    this.#selection = describeSelection(foundBase, this.#chosenOptions)
+    return foundBase
   }
 
   async #read(options: LiveOptions): Promise<FoundBase> {

@@ -36,7 +36,7 @@ export async function abortChange<J extends Journal>(
   const verified = await cleanUp?.(journal)
   await appender.end('aborted', 'aborted by the user')
 
-  const change = { ...changeStatus(journal, target.flags), outcome: 'aborted' as const, running: false, resume: null }
+  const change = { ...changeStatus(journal), outcome: 'aborted' as const, running: false, resume: null }
   if (verified === undefined) return { ensemble, change, undo: undoCommandFor(journal, begunSteps(journal)) }
 
   // The clean-up covers every step except a reconfig, which only the undo command reverts.

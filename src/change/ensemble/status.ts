@@ -57,7 +57,7 @@ export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: Change
   )
   return {
     ensemble: name.ensemble,
-    changes: selectedJournals.map((journal) => changeStatus(journal, target.flags)),
+    changes: selectedJournals.map((journal) => changeStatus(journal)),
     findings: [...findings, ...(await unreadableJournalFindings(name))],
   }
 }
@@ -66,8 +66,7 @@ export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: Change
 export const isUnfinished = ({ changes, findings }: Pick<Changes, 'changes' | 'findings'>): boolean =>
   changes.some(({ outcome }) => outcome === null) || findings.some(({ code }) => code === 'journal.unreadable')
 
-/** `flags` are the connection flags to use if the journal does not record any. */
-export function changeStatus(journal: Journal, flags: string): ChangeStatus {
+export function changeStatus(journal: Journal): ChangeStatus {
   const { id, file, plan, startedAt, by } = journal
   const { done, open: openStep, outcome } = progressOf(journal)
   const failures = journal.entries.flatMap((entry) =>
@@ -93,7 +92,7 @@ export function changeStatus(journal: Journal, flags: string): ChangeStatus {
     steps,
     running,
     failure: failures.at(-1)?.detail ?? null,
-    resume: canResume ? `zkops ${journal.kind} resume${flagsOf(journal, flags)}` : null,
+    resume: canResume ? `zkops ${journal.kind} resume${flagsOf(journal)}` : null,
     undo: plan.undo,
   }
 }

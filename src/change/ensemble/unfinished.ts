@@ -14,13 +14,13 @@ import {
 import { quoted, shellWords } from '../../support/shell-words.ts'
 import { isInProgress, type Journal, lastAuthor } from './journal.ts'
 
-/** Refuses a new change. `flags` select the ensemble; a resume also needs the login flags of the unfinished change. */
-export function unfinishedRefusal(journal: Journal, flags: string): Refusal {
+/** Refuses a new change. A resume needs the login flags of the unfinished change. */
+export function unfinishedRefusal(journal: Journal): Refusal {
   const { id, kind, plan, startedAt } = journal
   const why =
     isInProgress(journal) === true
       ? `${plan.kind} is running on this ensemble (${id}): wait until it has finished`
-      : `${plan.kind} of ${startedAt} is unfinished (${id}). Run "zkops ${kind} resume${flagsOf(journal, flags)}" or "zkops ${kind} abort${flags}" first`
+      : `${plan.kind} of ${startedAt} is unfinished (${id}). Run "zkops ${kind} resume${flagsOf(journal)}" or "zkops ${kind} abort" first`
   return refusal('unfinished', why)
 }
 
@@ -64,11 +64,11 @@ export function portableFlags(flags: string): string {
   return words.map((word, i) => ` ${quoted(isFileName(i) ? resolve(word) : word)}`).join('')
 }
 
-/** Journals of earlier releases have the flags only in the undo command of a reconfig. Otherwise `fallback` is used. */
-export function flagsOf({ flags, kind, plan }: Journal, fallback: string): string {
+/** Journals of earlier releases have the flags only in the undo command of a reconfig. */
+export function flagsOf({ flags, kind, plan }: Journal): string {
   if (typeof flags === 'string') return flags
-  if (kind !== 'reconfig') return fallback
-  return / --(inventory|ensemble|connect|config) .*/.exec(plan.undo)?.[0] ?? fallback
+  if (kind !== 'reconfig') return ''
+  return / --(inventory|ensemble|connect|config) .*/.exec(plan.undo)?.[0] ?? ''
 }
 
 /** In the journals of earlier releases, a command is recognized by the name of the program. */

@@ -131,5 +131,5 @@ export function rootOfBundle({ directory }: Bundle): string {
 
 /** The command that undoes the bundle's change. */
 export function undoCommand(bundle: Bundle): string {
-  return `zkops data undo ${bundle.id} ${isEnsembleBundle(bundle.id) ? '--ensemble NAME' : quoted(rootOfBundle(bundle))}`
+  return `zkops data undo ${bundle.id}${isEnsembleBundle(bundle.id) ? '' : ` ${quoted(rootOfBundle(bundle))}`}`
 }

@@ -8,5 +8,5 @@ export async function interruptedJobNotes(target: Target): Promise<readonly stri
   const job = await unfinishedJob(target)
   if (job === undefined || !job.begun.includes('stop') || !isEnsembleBundle(job.data.bundle)) return []
   const problem = `"zkops ${job.kind}" (${job.data.bundle}) is unfinished, so the members may have different data`
-  return [`${problem}. Before you start one, repeat that command, or run: zkops data undo${target.flags}`]
+  return [`${problem}. Before you start one, repeat that command, or run: zkops data undo`]
 }

@@ -7,6 +7,7 @@ import { clientAddresses, type Target } from '../../config/inventory/target.ts'
 import { readYaml, type YamlText } from '../../config/inventory/yaml.ts'
 import { readInventory } from '../../ensemble/inventory/read.ts'
 import { sandboxesDirectory } from '../../sandbox/directories.ts'
+import { NEEDS_HOSTS } from '../../support/advice.ts'
 import type { Change } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
@@ -26,13 +27,7 @@ export function inventoryFile({ source, servers }: Target): string | undefined {
 /** Throws `usage` unless an inventory lists the servers, on disk or in memory. */
 export function requireInventory(target: Target): void {
   if (inventoryFile(target) !== undefined || target.source.kind === 'host') return
-  throw new ZkopsError(
-    'usage',
-    '--install requires a zkops.yaml that lists the servers, with exec, or an ssh:// address',
-    {
-      hint: 'Pass --connect ssh://HOST --sudo, or save that: zkops init ssh://HOST --sudo',
-    },
-  )
+  throw new ZkopsError('usage', "--install requires access to the members' hosts", { hint: NEEDS_HOSTS })
 }
 
 /** The inventory of a target that satisfies `requireInventory`. Throws `input.*`. */

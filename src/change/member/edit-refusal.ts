@@ -1,7 +1,7 @@
 /* Checks the paths, the permissions and the free space that a change to a member's files needs. */
 
 import { dirname, join } from 'node:path'
-import { SUDO_EXEC } from '../../net/remote/command.ts'
+import { GET_ROOT } from '../../support/advice.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ownerRefusal } from '../files/caller-access.ts'
 import { UNDO_DIRECTORY } from '../files/undo-bundle.ts'
@@ -53,6 +53,6 @@ function permissionRefusal(edits: FileEdits): Refusal | null {
 }
 
 export function accessRefusal({ host, files }: Omit<MemberCopy, 'root'>, path: string): Refusal {
-  const advice = `Run exec as the server's user or as root, as in "${SUDO_EXEC}", on a writable mount`
+  const advice = `Check that the mount is writable, or ${GET_ROOT}`
   return refusal('other-user', `uid ${files.uid} cannot change ${path} on server ${host.executor.id}. ${advice}`)
 }

@@ -63,16 +63,15 @@ interface KeeperChoice {
   readonly lost: readonly string[]
   readonly accept: readonly string[]
   /** The flags that select the ensemble. */
-  readonly flags: string
 }
 
 /** Judges `data.resync-others`, which replaces the data of all other members with that of one member, the keeper. */
-export function keeperRefusal({ keeper, kept, lost, accept, flags }: KeeperChoice): Refusal | null {
+export function keeperRefusal({ keeper, kept, lost, accept }: KeeperChoice): Refusal | null {
   if (kept.length === 0) return refusal('no-help', `server ${keeper} has no znodes that the others could receive`)
   if (!accept.includes(DOWNTIME)) return refusal('no-spare', `all members are stopped. ${ACCEPT_DOWNTIME}`)
   if (lost.length === 0) return null
   const risk = `the other members have znodes too, such as ${lost[0]}, which would remain only in their exports`
-  const command = `zkops data repair${flags} --member ${keeper} --remedy ${RESYNC_OTHERS} --accept ${DOWNTIME}`
+  const command = `zkops data repair --member ${keeper} --remedy ${RESYNC_OTHERS} --accept ${DOWNTIME}`
   return refusal('loss', `${risk}; to accept the loss, run: ${command} --accept-loss --confirm server.${keeper}`)
 }
 

@@ -57,7 +57,7 @@ async function restartRefusal(
 
   const { id } = executor
   const verdict = judgeStop(evidenceOf(id, answer, location.survey))
-  return unsavedRefusal(`server ${id}`, verdict, `${work.target.flags} --member ${id}`)
+  return unsavedRefusal(`server ${id}`, verdict, ` --member ${id}`)
 }
 
 function blockedRefusal(set: PodSet, { name }: SetPod): Refusal {

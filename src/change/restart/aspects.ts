@@ -43,8 +43,7 @@ export const LAUNCH_ASPECTS = [
     evidence: 'the user of the process was compared',
     code: 'stopped.user',
     risk: 'user',
-    advice:
-      "Stop it, give its files back to the server's user (chown), and correct the command that starts it in zkops.yaml",
+    advice: "Stop it, give its files back to the server's user (chown), and correct the command that starts it",
   },
   {
     name: 'flags',

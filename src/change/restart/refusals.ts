@@ -2,6 +2,7 @@
 
 import { memberName } from '../../ensemble/overview.ts'
 import { addressKey, idOf, stateOf } from '../../net/observe/model.ts'
+import { GET_HOSTS } from '../../support/advice.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
@@ -61,15 +62,11 @@ function membershipRefusal(view: RollView): Refusal | null {
   const unidentified = overview.members.filter((member) => idOf(member) === null)
   if (unidentified.length > 0) {
     const where = unidentified.map(({ address }) => addressKey(address)).join(', ')
-    return refuse(
-      'not-seen',
-      `the server id of ${where} is unknown: list the servers with --config or in zkops.yaml`,
-      members,
-    )
+    return refuse('not-seen', `the server id of ${where} is unknown: pass --config, or ${GET_HOSTS}`, members)
   }
   const misaddressed = members.find(({ id, answer }) => Boolean(answer?.id) && answer!.id !== id)
   if (misaddressed !== undefined) {
-    const why = `the address of ${misaddressed.name} leads to server ${misaddressed.answer!.id}: correct zkops.yaml or the name resolution of this host`
+    const why = `the address of ${misaddressed.name} leads to server ${misaddressed.answer!.id}: correct that address or the name resolution of this host`
     return refuse('wrong-member', why, [misaddressed])
   }
   const learnerProblem = unknownLearnersProblem(view)
@@ -140,9 +137,9 @@ function unknownLearnersProblem({ members, membership, overview }: RollView): st
   const learners = leader?.answer?.metrics.get('learners')
   const knownLearners = overview.members.filter((member) => ['following', 'observing'].includes(stateOf(member))).length
   if (learners !== undefined && learners > knownLearners) {
-    return `the leader has ${learners} learners, but only ${knownLearners} are known: list all members with --config or in zkops.yaml`
+    return `the leader has ${learners} learners, but only ${knownLearners} are known: pass --config, or ${GET_HOSTS}`
   }
   const areRolesListed = overview.members.every(({ address }) => address.role !== null)
   if (membership !== null || areRolesListed) return undefined
-  return 'no member reports the membership, so the quorum size is unknown: list all members with --config or in zkops.yaml'
+  return `no member reports the membership, so the quorum size is unknown: pass --config, or ${GET_HOSTS}`
 }

@@ -40,7 +40,7 @@ export async function notBackError(failure: FailedRejoin, work: RestartWork): Pr
   }
 
   const lines: string[] = []
-  const advice = await knownCauseAdvice(failure, work)
+  const advice = await knownCauseAdvice(failure)
   if (advice !== '') lines.push(advice)
   else if (!exit?.reason) lines.push(generalAdvice(failure, work))
   if (exit?.reason !== undefined) lines.push(exit.reason)
@@ -48,12 +48,12 @@ export async function notBackError(failure: FailedRejoin, work: RestartWork): Pr
 }
 
 /** Empty if neither the handshake, the log nor the platform shows a cause. */
-async function knownCauseAdvice({ polledMember, start }: FailedRejoin, work: RestartWork): Promise<string> {
+async function knownCauseAdvice({ polledMember, start }: FailedRejoin): Promise<string> {
   // The log of a container can be read after it has exited.
   const hasLog = !polledMember?.unreached || polledMember.relayFailed === true
   const cause = !polledMember?.ready && hasLog ? await start.cause() : undefined
   const sentences: string[] = []
-  if (polledMember?.tlsFailure) sentences.push(certificateCheck(work))
+  if (polledMember?.tlsFailure) sentences.push(CERTIFICATE_CHECK)
   if (cause) sentences.push(causeText(cause))
   if (polledMember?.platform?.remedy) sentences.push(polledMember.platform.remedy)
   return sentences.join(' ')
@@ -64,7 +64,7 @@ function generalAdvice({ member, polledMember, reboots }: FailedRejoin, work: Re
   const { actions } = work
   const boot = reboots && polledMember?.answer === null ? BOOT_HINT : ''
   const logs = actions.sandbox === null ? '' : ` (zkops sandbox logs ${actions.sandbox.name} ${id})`
-  const network = polledMember?.state === 'looking' || polledMember?.unreached ? `, and ${networkCheck(work)}` : ''
+  const network = polledMember?.state === 'looking' || polledMember?.unreached ? `, and ${NETWORK_CHECK}` : ''
   const classPath = !reboots && polledMember?.answer === null ? CLASS_HINT : ''
   return `${boot}Check the log of ${name}${logs}${network}.${classPath}`
 }
@@ -74,7 +74,6 @@ export function otherMembersLostError(
   name: string,
   lostMembers: readonly RollMember[],
   restarted: boolean,
-  work: RestartWork,
 ): ZkopsError {
   const down = lostMembers.filter(isDown)
   const others = lostMembers.filter((member) => !isDown(member))
@@ -82,7 +81,7 @@ export function otherMembersLostError(
 
   const advice: string[] = []
   if (down.length > 0) advice.push(`Start ${namesOf(down)}.`)
-  if (others.length > 0) advice.push(`Check the log of ${namesOf(others)}, and ${networkCheck(work)}.`)
+  if (others.length > 0) advice.push(`Check the log of ${namesOf(others)}, and ${NETWORK_CHECK}.`)
   if (!restarted) advice.push(CHECK_COMMAND)
   return new ZkopsError('stopped.not-back', message, { hint: advice.join(' ') })
 }
@@ -105,7 +104,6 @@ const namesOf = (members: readonly RollMember[]): string => members.map(({ name 
 
 export const isDown = ({ answer, unreached }: RollMember): boolean => answer === null && !unreached
 
-const certificateCheck = ({ found }: RestartWork): string =>
-  `Check its certificate and that of zkops with "zkops health certs${found.target.flags}".`
+const CERTIFICATE_CHECK = 'Check its certificate and that of zkops with "zkops health certs".'
 
-const networkCheck = ({ found }: RestartWork): string => `the network (zkops health network${found.target.flags})`
+const NETWORK_CHECK = 'the network (zkops health network)'

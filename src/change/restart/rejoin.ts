@@ -118,7 +118,7 @@ class RejoinJudge {
     const lostMembers = lostSince(before, view, member.id)
     if (isOverdue && polledMember?.ready === true && lostMembers.length > 0) {
       const wasRestarted = (await missingEvidence(polledMember)) === undefined
-      throw otherMembersLostError(member.name, lostMembers, wasRestarted, this.work)
+      throw otherMembersLostError(member.name, lostMembers, wasRestarted)
     }
     if (exit !== undefined || isOverdue) {
       const { limitMs, reboots } = this

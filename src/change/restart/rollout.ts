@@ -53,7 +53,7 @@ export function listMismatch({ id, name, answer }: RollMember, rollout: Rollout)
 
 export function rolloutNotes(view: RollView, { from, to }: Rollout): readonly string[] {
   const isOldListFromInventory = from.from === 'file'
-  const source = isOldListFromInventory ? ' (the members in zkops.yaml, because the servers report no list)' : ''
+  const source = isOldListFromInventory ? ' (the members of the target, because the servers report no list)' : ''
   const change = listChange(to, from) ?? `the servers ${serverListText(to)}, which not all members use yet`
   const leavingNames = view.members.filter(({ id }) => isLeaving(view, id)).map(({ name }) => name)
   const notes = [`the deployed server list has ${change}${source}`]

@@ -99,7 +99,7 @@ function conflictsText(count: number, first: Conflict | undefined): string {
 async function writeAndVerify(work: ZnodeWork, run: Run): Promise<Applied> {
   const { connection, plan, resumed, conflicts } = work
   const { journal } = run
-  const undoCommand = `zkops znode undo ${changeId(journal.file)}${connection.target.flags}`
+  const undoCommand = `zkops znode undo ${changeId(journal.file)}`
   // The tally may already contain the conflicts from planning, which are not failures of this run.
   const initialConflicts = conflicts.count
   const { halt, writes, pairs, skipped, checks } = await writeAll(work, run)

@@ -21,7 +21,8 @@ export function podDialog(apply: (change: Change) => Promise<Result>, print: (te
       return result
     },
     showChecks(checks: readonly Check[]): void {
-      print(checksText(checks, { ...style, verbose: true }))
+      const completedChecks = checks.map((check) => ({ ...check, detail: style.advice(check.detail) }))
+      print(checksText(completedChecks, { ...style, verbose: true }))
       if (checks.some(({ ok }) => ok === false)) process.exitCode = ExitCode.Findings
     },
     showCommands(title: string, lines: readonly string[]): void {

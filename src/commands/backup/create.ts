@@ -75,7 +75,7 @@ export default class BackupCreate extends ZkopsCommand {
     const urgentFindings =
       needsAttention && !this.jsonEnabled() ? findings.filter(({ severity }) => severity !== 'info') : []
     const otherFindings = findings.filter((finding) => !urgentFindings.includes(finding))
-    this.print(createText({ ...result, findings: otherFindings }, this.stdoutTerminal.style))
+    this.print(createText(this.completed({ ...result, findings: otherFindings }), this.stdoutTerminal.style))
     this.reportAfterOutput(urgentFindings)
     if (hasError(findings)) process.exitCode = ExitCode.Findings
     return result

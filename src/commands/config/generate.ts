@@ -61,7 +61,10 @@ export default class ConfigGenerate extends ChangeCommand {
       throw new ZkopsError('usage', '--with requires --output')
     }
     if (install && flags.server !== undefined) {
-      throw new ZkopsError('usage', '--install needs the exec of an inventory: pass --inventory in place of --server')
+      throw new ZkopsError(
+        'usage',
+        '--install needs an inventory, which says how to reach the hosts: pass --inventory in place of --server',
+      )
     }
 
     const { inventory, ensemble, found } = await this.memberSource(flags)
@@ -112,7 +115,7 @@ export default class ConfigGenerate extends ChangeCommand {
     this.print(groupedDiffsText(diffs, style))
     const plan = this.jsonEnabled() || install ? change.plan : groupedPlan(change.plan, flags.output!, style)
     const result = await this.change({ ...change, plan }, flags)
-    this.print(nextStepsText(next, isUpdate))
+    this.print(nextStepsText(this.completed({ next }).next, isUpdate))
     return flags.explain ? { ...result, next, members, evidence } : { ...result, next }
   }
 

@@ -4,7 +4,7 @@ import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { configFlag, directoryFlag, zookeeperRelease } from '../../cli/flags/common.ts'
 import { type LiveFlags, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
-import { type FoundTarget, hasTargetFlag, type Target, targetFlags } from '../../config/inventory/target.ts'
+import { type FoundTarget, hasTargetFlag, type Target } from '../../config/inventory/target.ts'
 import { planJoiner } from '../../operations/config/joiner/joiner.ts'
 import { fmtText } from '../../render/config/fmt.ts'
 import { stepsText } from '../../render/config/steps.ts'
@@ -88,7 +88,7 @@ export default class ConfigJoiner extends ChangeCommand {
     const { style } = this.stdoutTerminal
     this.print(fmtText(diffs, style))
     const result = await this.change(change, flags)
-    this.print(stepsText('Next steps', next))
+    this.print(stepsText('Next steps', next.map(style.advice)))
     return { ...result, next }
   }
 
@@ -98,7 +98,7 @@ export default class ConfigJoiner extends ChangeCommand {
   ): Promise<FoundTarget | undefined> {
     if (flags.from !== undefined) return runningOptions(flags) && this.target(flags)
     if ((await this.targets.hostsIfAny(liveOptions(flags))) === undefined) {
-      throw new ZkopsError('usage', 'no zkops.yaml was found, and no existing member was given', {
+      throw new ZkopsError('usage', 'no existing member was specified or found', {
         hint: "Pass --from with a member's zoo.cfg, or --connect, --ensemble or --inventory.",
       })
     }
@@ -109,7 +109,7 @@ export default class ConfigJoiner extends ChangeCommand {
 
 /** The printed commands name an inventory that was found, because they may be run in another directory. */
 function withInventoryFlag(target: Target): Target {
-  const { source, given, selector } = target
+  const { source, selector } = target
   if (source.kind !== 'inventory' || basename(source.file) !== 'zkops.yaml') return target
-  return { ...target, flags: targetFlags({ ...given, ...selector, inventory: source.file }) }
+  return { ...target, selector: { ...selector, inventory: source.file } }
 }

@@ -79,9 +79,13 @@ export default class ConfigLint extends ZkopsCommand {
 
     if (flags.format === 'sarif') {
       const explanations = await listExplanations(result.findings.map(({ code }) => code))
-      this.print(sarifText(result, explanations, this.config.version))
+      this.print(sarifText(this.completed(result), explanations, this.config.version))
     } else {
-      this.print(lintText(result, this.stdoutTerminal.style, (finding) => reachesLevel([finding], flags['fail-on'])))
+      this.print(
+        lintText(this.completed(result), this.stdoutTerminal.style, (finding) =>
+          reachesLevel([finding], flags['fail-on']),
+        ),
+      )
     }
     this.noteOtherHosts()
     process.exitCode = reachesLevel(result.findings, flags['fail-on']) ? ExitCode.Findings : ExitCode.Ok

@@ -39,7 +39,7 @@ export default class DataCompare extends ZkopsCommand {
       trees: flags.trees,
       ...this.context,
     })
-    this.print(dataCompareText(result, this.stdoutTerminal.style))
+    this.present(result, dataCompareText)
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
       const { dataComparePage } = await import('../../render/html/data-compare.ts')
       return dataComparePage(result, pageInfo)

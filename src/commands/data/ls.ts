@@ -38,8 +38,8 @@ export default class DataLs extends ZkopsCommand {
       },
     })
     process.exitCode = exitCodeOfFindings(result.findings)
-    this.print(dataLsText(result, this.stdoutTerminal.style, freeSpace))
-    await this.noteOtherMembers(typedFlags, flags)
+    this.print(dataLsText(this.completed(result), this.stdoutTerminal.style, freeSpace))
+    this.noteOtherMembers(typedFlags, flags)
     return result
   }
 }

@@ -69,7 +69,7 @@ export default class DataPurge extends ChangeCommand {
     const result = await changeOnPods('data purge', { ...request, live: live ?? undefined }, dialog, (use) =>
       planMemberPurge(request, options).then(setExitCodeIfBlocked).then(use),
     )
-    await this.noteOtherMembers(typedFlags, flags)
+    this.noteOtherMembers(typedFlags, flags)
     return result
   }
 }

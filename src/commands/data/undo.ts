@@ -67,7 +67,7 @@ export default class DataUndo extends ChangeCommand {
   }
 
   private showListing(listing: UndoListing): UndoListing {
-    this.print(undoListText(listing))
+    this.print(undoListText(this.completed(listing)))
     if (listing.unreadable.length > 0) process.exitCode = ExitCode.Findings
     return listing
   }

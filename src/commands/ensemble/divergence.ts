@@ -42,7 +42,7 @@ export default class EnsembleDivergence extends ZkopsCommand {
       ? { path, rate, progress: this.progress, prompt: liveContext(this.signal).prompt }
       : undefined
     const result = await findDivergence(await this.target(flags), this.signal, trees)
-    this.print(divergenceText(result, this.stdoutTerminal))
+    this.print(divergenceText(this.completed(result), this.stdoutTerminal))
     process.exitCode = EXIT_CODES[result.verdict]
     if (result.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()
     return result

@@ -71,7 +71,8 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
     if (status.members.some(({ version }) => version === null)) this.exitAfterOutput()
   }
 
-  private show(status: EnsembleStatus, format: 'text' | 'jsonl'): void {
+  private show(sample: EnsembleStatus, format: 'text' | 'jsonl'): void {
+    const status = this.completed(sample)
     this.print(format === 'jsonl' ? jsonLine(status) : ensembleStatusText(status, this.stdoutTerminal))
   }
 }

@@ -33,7 +33,8 @@ export default class HealthCanary extends NagiosCommand {
     }
     const result = await runCanary(options, liveContext(this.signal))
     process.exitCode = exitCodeOfStatus(result, format)
-    if (!flags.quiet || result.status !== 'ok') this.print(this.text(result, format, flags['max-output']))
+    if (!flags.quiet || result.status !== 'ok')
+      this.print(this.text(this.completed(result), format, flags['max-output']))
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }

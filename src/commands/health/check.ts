@@ -63,7 +63,7 @@ export default class HealthCheck extends NagiosCommand {
 
     process.exitCode = format === 'prometheus' ? ExitCode.Ok : exitCodeOfStatus(result, format)
     if (format === 'prometheus') await this.publish(healthPrometheus(result), output)
-    else if (shouldPrint(result, flags)) this.print(this.text(result, format, flags['max-output']))
+    else if (shouldPrint(result, flags)) this.print(this.text(this.completed(result), format, flags['max-output']))
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
       const { healthCheckPage } = await import('../../render/html/health-check.ts')
       return healthCheckPage(result, pageInfo)

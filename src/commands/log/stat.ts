@@ -68,7 +68,7 @@ export default class LogStat extends ZkopsCommand {
         const { statCsv } = await import('../../render/log/stat-csv.ts')
         this.print(statCsv(result, { rawCsv: flags['raw-csv'] }))
       } else {
-        this.print(statText(result, this.stdoutTerminal.style, flags.top ?? TOP_IN_TEXT))
+        this.print(statText(this.completed(result), this.stdoutTerminal.style, flags.top ?? TOP_IN_TEXT))
       }
     }
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {

@@ -52,7 +52,7 @@ export default class ReconfigAdd extends OnlineChangeCommand {
       install: installOf(flags, this.progress),
     }
     const result = await this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
-    this.print(stepsText('The whole addition takes these steps', result.next ?? []))
+    this.print(stepsText('The whole addition takes these steps', this.completed(result).next ?? []))
     return result
   }
 }

@@ -47,7 +47,7 @@ export default class ReconfigEnable extends OnlineChangeCommand {
     }
     const { change, files, manual } = await prepareEnable(options, this.context, liveContext(this.signal).prompt)
     const result = await this.applyPrepared({ change, files, manual }, flags)
-    this.print(manualStepsText(manual))
+    this.print(manualStepsText(this.completed(manual)))
     return result
   }
 }

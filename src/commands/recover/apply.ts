@@ -53,7 +53,7 @@ export default class RecoverApply extends ChangeCommand {
     if (needsConfirmation && change.refused === null) requireConfirmation('--execute', flags.confirm, confirmation)
 
     const result = await this.change(change, flags, confirmation)
-    this.print(stepsText('Next steps', next))
+    this.print(stepsText('Next steps', this.completed({ next }).next))
     return { ...result, next }
   }
 }

@@ -33,8 +33,10 @@ export default class RecoverPlan extends ZkopsCommand {
     const request = { ...recoverOptions(flags, this.targets), directories: argv as string[], ...this.context }
     const { change, next } = await prepareRecovery(request, await installOptions(flags, this.targets, this.context))
     const { plan, refused, findings } = change
-    this.print(planText(change, this.stdoutTerminal.style, this.targets.shown?.text))
-    this.print(stepsText('Next steps after recover apply', next))
+    this.print(
+      planText(this.completed({ plan, refused, findings }), this.stdoutTerminal.style, this.targets.shown?.text),
+    )
+    this.print(stepsText('Next steps after recover apply', this.completed({ next }).next))
     if (refused !== null) process.exitCode = ExitCode.Refused
     return { plan, refused, findings, next }
   }

@@ -21,7 +21,7 @@ export default class SnapshotShow extends ZkopsCommand {
   async run(): Promise<ShownJson> {
     const { args, flags } = await this.parse(SnapshotShow)
     const result = await showSnapshot({ ...this.input(flags), location: args.place })
-    this.print(snapshotShowText(result, this.stdoutTerminal.style))
+    this.present(result, snapshotShowText)
     process.exitCode = treeExitCode(result.findings)
     return shownJson(result)
   }

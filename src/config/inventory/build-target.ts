@@ -14,18 +14,11 @@ import {
   type StoredCredentials,
 } from './credentials.ts'
 import type { InventoryEnsemble } from './inventory.ts'
-import {
-  clientAddresses,
-  DEFAULT_TIMEOUT_MS,
-  type LiveOptions,
-  selectorOf,
-  type Target,
-  targetFlags,
-} from './target.ts'
+import { clientAddresses, DEFAULT_TIMEOUT_MS, type LiveOptions, selectorOf, type Target } from './target.ts'
 
 /** A target as its source defines it, before flags are applied. */
 export interface TargetBase
-  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'flags' | 'selector' | 'given' | 'clientConfig'>,
+  extends Omit<Target, keyof Credentials | 'timeoutMs' | 'selector' | 'given' | 'clientConfig'>,
     StoredCredentials {
   readonly timeoutMs: number | null
   /** Replaces `connect` if TLS is enabled. */
@@ -90,12 +83,10 @@ export function withOptions(
   if (connect.length === 0) throw noClientPort(base, usesTls)
   const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
   const { selector, given } = selectionOf(base, options)
-  const flags = targetFlags({ ...given, ...selector })
   const target = {
     ...baseFields,
     connect,
     timeoutMs,
-    flags,
     selector,
     given,
     clientConfig: options.clientConfig ?? clientConfig,

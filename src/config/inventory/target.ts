@@ -68,9 +68,7 @@ export interface Target extends Credentials, Pick<InventoryEnsemble, 'thresholds
   readonly clientConfig?: string | undefined
   /** The executor for servers that are not in an inventory yet. */
   readonly executor?: LiveOptions['executor']
-  /** The flags that select this target and user in another command, such as ` --ensemble prod`. */
-  readonly flags: string
-  /** The part of them that offline commands take. */
+  /** The flags that select this target again. */
   readonly selector: Selector
   /** The flags as they were passed, for printed commands and for limits that apply only if they are given. */
   readonly given: LiveOptions
@@ -126,6 +124,11 @@ export function clientAddresses(servers: readonly InventoryServer[], usesTls: bo
   })
 }
 
+/** The flags that select a target and its login again, for a record that outlives the run. */
+export const selectingFlags = ({ given, selector }: Pick<Target, 'given' | 'selector'>): string =>
+  targetFlags({ ...given, ...selector })
+
+/** Only a printed command that is about another target than the run's needs these: `cli/advice/` completes the others. */
 export function targetFlags(options: LiveOptions): string {
   const { inventory, ensemble, connect, config } = options
   const values = Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(options) })

@@ -1,5 +1,6 @@
 /* The settings of a generated member, each with its reason, in file order. */
 
+import { capitalized } from '../../support/capitalized.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { keySpec } from '../keys/table.ts'
 import { PROMETHEUS_PROVIDER } from '../prometheus.ts'
@@ -163,6 +164,6 @@ function setting(key: string, value: string, why: string): GeneratedValue {
 
 function sizedSetting(key: string, sizedValue: SizedValue | undefined): readonly GeneratedValue[] {
   if (sizedValue === undefined) return []
-  const sentence = `${sizedValue.why[0]!.toUpperCase()}${sizedValue.why.slice(1)}.`
+  const sentence = `${capitalized(sizedValue.why)}.`
   return [setting(key, String(sizedValue.value), sentence)]
 }

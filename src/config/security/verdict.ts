@@ -41,8 +41,3 @@ export function allOf(verdicts: readonly Verdict[]): Verdict {
 
 /** Turns a failure that rests on an assumption into a warning. */
 export const asLikely = (problem: Problem): Problem => ({ ...problem, answer: 'unknown' })
-
-/** Adds the flags that select the ensemble to the command in a remedy. */
-export function withFlags(text: string, flags = ''): string {
-  return text.replace(/"zkops roll config --set [\w.=-]+(?=")/, (command) => command + flags)
-}

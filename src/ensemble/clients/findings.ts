@@ -3,8 +3,8 @@
 import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import { type Remedy, remedyText } from '../remedies.ts'
 
-export const HERD_REMEDY: Remedy = ({ live }) =>
-  `Have each contender watch only its predecessor, as the lock recipe does. To list the watching sessions, run: ${live('ensemble watches --heavy')}`
+export const HERD_REMEDY: Remedy =
+  'Have each contender watch only its predecessor, as the lock recipe does. To list the watching sessions, run: zkops ensemble watches --heavy'
 
 export const CLIENT_FINDINGS = {
   'clients.herd': {
@@ -20,7 +20,7 @@ export const CLIENT_FINDINGS = {
     summary: 'No server reports the full membership.',
     cause: "ZooKeeper 3.4 does not report it, and the AdminServer's voting view omits observers.",
     evidence: 'The number of members specified. Disconnected sessions are not reported in this case.',
-    remedy: 'List all members in the inventory or in --connect a:2181,b:2181,c:2181.',
+    remedy: 'List all members in --connect a:2181,b:2181,c:2181.',
     source: 'conf (3.5 and later), voting_view (3.6 and later)',
   },
   'clients.near-limit': {

@@ -102,18 +102,13 @@ function checkData({ evidence, next, stop, data }: ExaminedMember, target: Comma
   results.set('disk', data ? judgeDisks(data, target) : noData)
   if (evidence.votes) results.set('data-directory', data ? judgeDataDirectory(data, stop) : noData)
   results.set('data-files', data ? judgeDataFiles(data) : noData)
-  return stop.answer === 'no' ? withUnsafeStop(results, evidence, stop, target?.flags ?? '') : results
+  return stop.answer === 'no' ? withUnsafeStop(results, evidence, stop) : results
 }
 
 /** If stopping the member would lose data, that fault replaces the answer about its data directory. */
-function withUnsafeStop(
-  results: CheckResults,
-  evidence: MemberEvidence,
-  stop: UnsafeStop,
-  flags: string,
-): CheckResults {
+function withUnsafeStop(results: CheckResults, evidence: MemberEvidence, stop: UnsafeStop): CheckResults {
   const filesOutcome = results.get('data-files')!
-  const stopFault = unsafeStopFault(evidence, stop, filesOutcome, flags)
+  const stopFault = unsafeStopFault(evidence, stop, filesOutcome)
   const amended = new Map(results).set('data-directory', stopFault)
   // The usual remedies for rejected files assume a stopped server.
   if (filesOutcome.answer === 'no') amended.set('data-files', { ...filesOutcome, remedy: stopFault.remedy, stop })
@@ -150,16 +145,11 @@ function accessOutcome(
 }
 
 /** If the member has the only copy, or would vote without any data, the fault is one that --accept cannot override. */
-function unsafeStopFault(
-  { id, survey }: MemberEvidence,
-  stop: UnsafeStop,
-  filesOutcome: Outcome,
-  flags: string,
-): FaultOutcome {
+function unsafeStopFault({ id, survey }: MemberEvidence, stop: UnsafeStop, filesOutcome: Outcome): FaultOutcome {
   const isAcceptable = !stop.isOnlyCopy && survey!.directories.some(hasData)
   const acceptableFault = filesOutcome.answer === 'no' ? filesOutcome.fault : 'moved-data'
   const fault = isAcceptable ? acceptableFault : 'empty-data'
-  const { problem, remedy } = stopWarning(`server ${id}`, stop, `${flags} --member ${id}`)
+  const { problem, remedy } = stopWarning(`server ${id}`, stop, ` --member ${id}`)
   return { ...no(fault, problem, remedy), stop }
 }
 

@@ -92,8 +92,7 @@ function compareLists(
   const problem = `${file} of server ${id} lists ${difference}`
   const startsAsMember = !isQuorumAlone(list, id)
   if (!adoptsMembership(nextStart, expected, release)) {
-    const remedy: Remedy = ({ live }) =>
-      `Restore the list, or deploy the same list on all members and roll it out with "${live('roll restart')}"`
+    const remedy: Remedy = `Restore the list, or deploy the same list on all members and roll it out with "zkops roll restart"`
     return { ...no('membership', problem, remedy), starts: startsAsMember }
   }
 

@@ -6,7 +6,7 @@ import { effectiveOf, type Member, settingOf } from '../../config/member.ts'
 import { MIB, mib } from '../../config/profiles/sizing.ts'
 import { DEFAULT_RELEASE_LINE, minimumJava, type Release } from '../../config/release.ts'
 import type { HostRequest, NewHost } from '../../hosts/survey/new-host.ts'
-import { SUDO_EXEC } from '../../net/remote/command.ts'
+import { GET_ROOT } from '../../support/advice.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'
@@ -48,7 +48,7 @@ export function newHostRefusal(needs: HostNeeds, host: NewHost | string, expecte
 type Fault = readonly [code: CodeName<'refused'>, problem: string] | undefined
 
 function faultOf(needs: HostNeeds, host: NewHost, expected: Occupancy): Fault {
-  if (!host.isRoot) return ['other-user', `needs root for the installation. In zkops.yaml, set "${SUDO_EXEC}"`]
+  if (!host.isRoot) return ['other-user', `needs root for the installation: ${GET_ROOT}`]
   // A member that has already run here has its software, files and ports.
   if (expected === 'member') return missingStorage(needs, host)
   return (

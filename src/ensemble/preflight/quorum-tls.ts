@@ -89,8 +89,7 @@ function failedVerdict(evidence: readonly QuorumTls[], faults: readonly Handshak
 
   const isRepairedByOneRestart = faultsOfRestart(evidence, { id: member, leads: true, serving: true }, []).length === 0
   if (isRepairedByOneRestart) {
-    const remedy: Remedy = ({ live }) =>
-      `Its files on disk are valid, so restart server ${member} first with "${live('roll restart')} --member ${member}"`
+    const remedy: Remedy = `Its files on disk are valid, so restart server ${member} first with "zkops roll restart --member ${member}"`
     return { answers: answersWith(remedy), repairNeedsOutage: false }
   }
 

@@ -1,7 +1,7 @@
 /* Converts the verdicts on the stores and logins of a member's next start to preflight outcomes. Pure. */
 
 import type { MemberStore } from '../../config/security/store.ts'
-import { type Verdict, withFlags } from '../../config/security/verdict.ts'
+import type { Verdict } from '../../config/security/verdict.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { type Answer, type Fault, type FaultOutcome, no, type Outcome, passIfExamined } from '../preflight/answer.ts'
 import type { MemberEvidence } from '../preflight/judge.ts'
@@ -22,12 +22,6 @@ export function verdictToOutcome(id: number, verdict: Verdict, fault: Fault, con
     return { ...passIfExamined([{ subject, gap: why }], warning), cause }
   }
   return { ...no(fault, `${subject}${consequence}: ${why}`, remedy ?? 'Correct the file or its settings'), cause }
-}
-
-/** Completes the command in an answer's remedy with the flags that select the ensemble. */
-export function forEnsemble(outcome: Answer, flags: string | undefined): Answer {
-  if (outcome.answer === 'no') return { ...outcome, remedy: withFlags(outcome.remedy, flags) }
-  return { ...outcome, warning: outcome.warning && withFlags(outcome.warning, flags) }
 }
 
 /**

@@ -93,7 +93,7 @@ async function selectChecks(options: SilenceOptions): Promise<SelectedChecks> {
   const hasScope = stateFile !== undefined || options.shared
   if (needsScope && !hasScope) {
     throw new ZkopsError('usage', `cannot determine which checks of ${ensemble} the maintenance window is for`, {
-      hint: 'Pass --shared for all checks on this host, or the --state of one check, or select an ensemble from zkops.yaml.',
+      hint: 'Pass --shared for all checks on this host, or the --state of one check, or select the ensemble by its name or a host address.',
     })
   }
 

@@ -10,6 +10,7 @@ import { counterOf } from '../../formats/zxid.ts'
 import type { Directory } from '../../hosts/survey/model.ts'
 import { isUnknownStart, nextStartOf, predatesConfig } from '../../hosts/survey/next-start.ts'
 import { isInQuorum } from '../../net/observe/model.ts'
+import { GET_HOSTS } from '../../support/advice.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { UsedDirectories } from './directories.ts'
 import type { StopEvidence } from './verdict.ts'
@@ -67,7 +68,7 @@ export function snapshotRefusal(
   if (unseenMember !== undefined && members.some((member) => missingStores(member).length > 0)) {
     return refusal(
       'unknown-fact',
-      `version-2 may be missing on server ${unseenMember.id} too, which would then exit. Pass --ensemble with an exec for every member, or first create version-2 on every member as the server's user`,
+      `version-2 may be missing on server ${unseenMember.id} too, which would then exit. First create version-2 on every member as the server's user, or ${GET_HOSTS}`,
     )
   }
   return [

@@ -60,7 +60,7 @@ export async function surveyRunning(
   const isReachable = server?.exec != null || (includeLocal && (await isThisMachine(address.host)))
   const surveyResult = isReachable
     ? await surveyMember(observed, server, execTimeoutMs(timeoutMs), signal)
-    : { why: 'it is on another host, and has no exec in zkops.yaml' }
+    : { why: 'it is on another host' }
   const survey = 'why' in surveyResult ? undefined : surveyResult
   const failure = 'why' in surveyResult ? surveyResult.why : undefined
 

@@ -49,7 +49,7 @@ export async function writeHazard(
     if (missingStores(member).length === 0 || member.survey?.process?.openLogs.length) continue
     const stopVerdict = judgeStop(member, surveyedMembers)
     if (stopVerdict.answer !== 'no') continue
-    const { problem, remedy } = stopWarning(`server ${member.id}`, stopVerdict, `${target.flags} --member ${member.id}`)
+    const { problem, remedy } = stopWarning(`server ${member.id}`, stopVerdict, ` --member ${member.id}`)
     return `${problem}. ${remedy}`
   }
   return undefined

@@ -1,5 +1,6 @@
 /* Reads the files that carry JVM flags from a member's host. They are decoded as Latin-1, which keeps every byte. */
 
+import { NEEDS_ROOT } from '../../support/advice.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { memberHost } from '../member-host.ts'
 import type { HostRoute } from '../supervisor/command.ts'
@@ -12,7 +13,7 @@ export async function readText({ executor }: HostRoute, path: string, signal: Ab
   const bytes = await memberHost(executor.exec, executor, signal).read(path)
   if (bytes === 'missing') return null
   if (bytes !== 'denied') return bytes.toString('latin1')
-  const hint = 'Run exec as the owner of the file or as root.'
+  const hint = NEEDS_ROOT
   const message = `cannot read ${path} of server ${executor.id}: permission denied`
   throw new DeniedRead('stopped.command', message, { file: path, hint })
 }

@@ -1,4 +1,5 @@
 /* Decides from a host's record what runs a server. Pure. */
+import { ONLY_ROOT } from '../../support/advice.ts'
 import type { Installation, Launcher, Unit } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
 
@@ -19,7 +20,7 @@ const isAtRest = ({ activeState }: Unit): boolean => activeState === 'inactive' 
  * process is unseen, because the surveyed files may belong to a stopped installation beside it.
  */
 export function whyUnseen({ state, process, files }: Survey, responds: boolean): string | undefined {
-  if (state === 'unknown') return 'the user of exec cannot see its process'
+  if (state === 'unknown') return `${ONLY_ROOT} see its process`
   if (process !== undefined) return undefined
   if (responds) {
     return 'it responds, but its host has no such process: it may be embedded in another program, or in a container'

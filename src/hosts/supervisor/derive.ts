@@ -3,6 +3,7 @@
  * init script or a start script. A launch is the account and the environment with which a start script is called.
  */
 
+import { ONLY_ROOT } from '../../support/advice.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { Launcher, Unit } from '../installation/model.ts'
@@ -59,7 +60,7 @@ export async function deriveActions(
 
 /** zkops adds no sudo of its own. */
 export function onlyForRoot({ callerUid }: Survey, service: string, actions: Actions): Derived {
-  return callerUid === 0 ? actions : { doubt: `only root can control ${service}, and exec runs as uid ${callerUid}` }
+  return callerUid === 0 ? actions : { doubt: `${ONLY_ROOT} control ${service}` }
 }
 
 function initActions(script: string, subject: Subject): Actions {

@@ -6,6 +6,7 @@
 
 import { posix } from 'node:path'
 import { mustAgree } from '../../config/rules/shared-keys.ts'
+import { ONLY_ROOT } from '../../support/advice.ts'
 import { call } from '../../support/shell-words.ts'
 import type { Launcher } from '../installation/model.ts'
 import { systemProperties } from '../survey/flags.ts'
@@ -42,7 +43,7 @@ export async function launchOfStopped(
   if (!wasDaemon) return 'it does not run, and nothing shows how it was started'
   if (output.detail('account') === undefined) return `it does not run, and uid ${uid} has no account`
   const login = parseEnvironment(output.text('environment') ?? '')
-  if (login.PWD === undefined) return `it does not run, and the user of exec cannot act as uid ${uid}`
+  if (login.PWD === undefined) return `it does not run, and ${ONLY_ROOT} act as uid ${uid}`
 
   const flags = flagsToBorrow(survey.flags, peers)
 

@@ -1,5 +1,6 @@
 /* Finds the account and the environment with which a server's launcher was called. */
 
+import { ONLY_ROOT } from '../../support/advice.ts'
 import { attempt } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { HostOutput } from '../run-script.ts'
@@ -42,7 +43,7 @@ export async function launchOfRunning(
 ): Promise<ScriptLaunch | string> {
   const { pid, cwd } = survey.process!
   const config = survey.files.config?.path
-  if (cwd === undefined || config === undefined) return 'the user of exec cannot examine its process'
+  if (cwd === undefined || config === undefined) return `${ONLY_ROOT} examine its process`
   const output = await askHost(route, [call('describe_launch', pid)], { signal })
   const environment = output.text('environment')
   if (environment === undefined || output.detail('account') === undefined) return 'its environment cannot be read'

@@ -35,7 +35,7 @@ export async function locateDirectories(
   const { dataDir, survey } = located
   if (dataDir === null) {
     throw new ZkopsError('usage', `the data directory of server ${id} is unknown: ${whyUnknown(survey)}`, {
-      hint: 'Set dataDir or config for the server in zkops.yaml, and check that the user of exec can read them.',
+      hint: 'Set dataDir or config for the server in zkops.yaml, and check their permissions.',
     })
   }
 

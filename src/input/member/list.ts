@@ -3,10 +3,11 @@
 import { basename, dirname, join } from 'node:path'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import type { locateDirectories } from '../../hosts/survey/locate-directories.ts'
+import { NEEDS_ROOT } from '../../support/advice.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { inZxidOrder, zxidOf } from './listed-files.ts'
 import type { MemberOptions } from './open.ts'
-import { ACCESS_HINT, type ListedFile, listFiles, type RemoteListing, unreadable } from './remote-files.ts'
+import { type ListedFile, listFiles, type RemoteListing, unreadable } from './remote-files.ts'
 import { type LogStart, logsInWindow } from './window.ts'
 
 export type LocatedServer = Awaited<ReturnType<typeof locateDirectories>> & { readonly server: InventoryServer }
@@ -44,7 +45,7 @@ export async function listMember(located: LocatedServer, options: MemberOptions)
   const deniedDirectory = survey.directories.find(
     ({ path, status }) => status === 'denied' && roots.includes(withoutTrailingSlash(path)),
   )
-  if (deniedDirectory !== undefined) throw unreadable(server, deniedDirectory.path, 'permission denied', ACCESS_HINT)
+  if (deniedDirectory !== undefined) throw unreadable(server, deniedDirectory.path, 'permission denied', NEEDS_ROOT)
 
   // The doctor also looks for data that was restored one level too high or too low.
   const paths = roots.flatMap((root) => [root, join(root, 'version-2'), join(root, 'version-2/version-2')])
@@ -53,7 +54,7 @@ export async function listMember(located: LocatedServer, options: MemberOptions)
   if (missingRoot !== undefined && !options.mayBeMissing) {
     throw new ZkopsError('input.missing', `${missingRoot} does not exist on server ${server.id}`, {
       file: missingRoot,
-      hint: 'Check that exec reaches the host or container of the server, and the paths in zkops.yaml.',
+      hint: 'Check that its volume is mounted, and that the paths of the server are right.',
     })
   }
 

@@ -16,6 +16,7 @@ import type { ByteSource } from '../../io/byte-source.ts'
 import { deferredFiles, type Extent } from '../../io/deferred-files.ts'
 import { temporaryError, withTemporaryErrors } from '../../io/temporary-directory.ts'
 import type { Executor } from '../../net/remote/command.ts'
+import { NEEDS_ROOT } from '../../support/advice.ts'
 import { attempt, interrupted, ZkopsError } from '../../support/errors.ts'
 import { usableBytes } from '../../support/free-space.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
@@ -24,7 +25,7 @@ import { warn } from '../../support/warn.ts'
 import { dropUnfinishedRecord } from './growing-log.ts'
 import { spaceFor } from './listed-files.ts'
 import { laterFiles, likelyNextFiles } from './read-ahead.ts'
-import { ACCESS_HINT, type ListedFile, unreadable } from './remote-files.ts'
+import { type ListedFile, unreadable } from './remote-files.ts'
 import { BLOCK_BYTES, type FileRequest, transfer } from './transfer.ts'
 
 export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
@@ -151,7 +152,7 @@ export class Mirror {
   async fetchFrom(copy: string): Promise<boolean> {
     const file = [...this.#files].find(({ path }) => this.pathOf(path) === copy)
     if (file === undefined) return false
-    if (!file.isReadable) throw unreadable(this.#server, file.path, 'permission denied', ACCESS_HINT)
+    if (!file.isReadable) throw unreadable(this.#server, file.path, 'permission denied', NEEDS_ROOT)
     if (!this.#fetchedExtents.has(file)) await this.fetchNow([file, ...laterFiles(file, [...this.#files])])
     return !this.#purgedFiles.has(file)
   }

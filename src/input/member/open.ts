@@ -2,17 +2,15 @@
 
 import { dirname } from 'node:path'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { selectorOf, targetFlags } from '../../config/inventory/target.ts'
 import type { SelectionFlags } from '../../datadir/read/log-selection.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { Layout } from '../../datadir/resolve/layout.ts'
 import { locateDirectories } from '../../hosts/survey/locate-directories.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
-import { registerRewrite } from '../../support/extracted-archives.ts'
 import type { Finding } from '../../support/finding.ts'
 import { temporaryParent } from '../../support/free-space.ts'
+import { type MemberCopy, reportMemberCopies } from '../../support/member-copies.ts'
 import type { MemberSelection } from '../open.ts'
-import { withMemberCommands } from './commands.ts'
 import { mirrorMember } from './copy.ts'
 import { type LocatedServer, listMember } from './list.ts'
 import { spaceFor } from './listed-files.ts'
@@ -56,10 +54,10 @@ export interface MemberOptions extends MirrorOptions {
 
 /** Throws `usage`, `input.*`, `refused.*`, `server.*` and `stopped.output`. */
 export async function openMembers(selection: MemberSelection, options: MemberOptions): Promise<MemberLocation[]> {
-  const { servers, given } = await selectMembers(selection)
+  const { servers } = await selectMembers(selection)
   const locatedServers = await Promise.all(servers.map((server) => locateServer(server, options)))
   const members = await openLocated(locatedServers, options)
-  rewritePrintedCommands(members, targetFlags(selectorOf(given)))
+  reportMemberCopies(members.map(copyOf))
   return members
 }
 
@@ -71,15 +69,16 @@ async function locateServer(server: InventoryServer, { signal, isChange }: Membe
   }
 }
 
-/** The copies are gone when the user runs a printed command, so their paths are replaced with --member. */
-function rewritePrintedCommands(members: readonly MemberLocation[], target: string): void {
-  const copies = members.map(({ layout, remote }) => ({ id: remote.server.id, layout }))
-  const repair = `zkops data repair${target} --member ${copies.length === 1 ? copies[0]!.id : 'ID'}`
-  registerRewrite((text, note) => {
-    if (!members.some(({ remote }) => text.includes(remote.root))) return text
-    if (/zkops log (salvage|patch|chop)/.test(text)) note(`To repair the logs from this machine, run: ${repair}`)
-    return withMemberCommands(text, copies, target)
-  })
+function copyOf({ layout, remote }: MemberLocation): MemberCopy {
+  const { dataDir, dataLogDir, snapshots, logs, config } = layout
+  return {
+    id: remote.server.id,
+    root: remote.root,
+    dataDir: dataDir.value,
+    snapshots,
+    logDirectories: [dataLogDir.value, logs],
+    config: config.value,
+  }
 }
 
 /** Lists and mirrors members that have been surveyed. Throws like `openMembers`. */

@@ -11,6 +11,7 @@
 import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions, type ScriptResult } from '../../net/remote/script.ts'
+import { NEEDS_ROOT } from '../../support/advice.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 
 export interface ListedFile {
@@ -34,8 +35,6 @@ export interface RemoteListing {
 const FILE_FACTS = /^(\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
 const LIST_TIMEOUT_MS = 300_000
 
-export const ACCESS_HINT = "Run exec as the server's user or as root."
-
 /** Missing directories are left out. Throws `input.unreadable`, `refused.executor` and `server.*`. */
 export async function listFiles(
   server: Executor,
@@ -44,7 +43,7 @@ export async function listFiles(
 ): Promise<RemoteListing> {
   const { sections } = await runFilesScript(server, { args: ['list', ...paths], timeoutMs: LIST_TIMEOUT_MS, signal })
   const deniedPath = sections.find(({ kind }) => kind === 'denied')?.detail
-  if (deniedPath !== undefined) throw unreadable(server, deniedPath, 'permission denied', ACCESS_HINT)
+  if (deniedPath !== undefined) throw unreadable(server, deniedPath, 'permission denied', NEEDS_ROOT)
 
   const files = sections
     .map((section, i) => parseFile(server, section, sections[i + 1]))
@@ -86,7 +85,7 @@ export function asUnreachable(error: unknown): unknown {
   if (!isCode(error, 'stopped.command')) return error
   return new ZkopsError('server.refused', error.message, {
     cause: error,
-    hint: error.hint ?? 'Check exec in zkops.yaml, or pass another --member.',
+    hint: error.hint ?? 'Check that the host of the member is up, or pass another --member.',
   })
 }
 

@@ -1,6 +1,8 @@
 /* Finds the members that --ensemble and --member select, and their files. */
+
 import { isNoTarget, selectedServer, type Target } from '../../config/inventory/target.ts'
 import { isLocalHost } from '../../hosts/member-host.ts'
+import { NEEDS_HOSTS } from '../../support/advice.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { MemberSelection } from '../open.ts'
 
@@ -10,8 +12,8 @@ export async function selectMembers(
 ): Promise<Pick<Target, 'servers' | 'zookeeper' | 'given'>> {
   const target = await selection.target.hosts().catch((error) => {
     if (!isNoTarget(error)) throw error
-    throw new ZkopsError('usage', '--member requires an inventory, but no zkops.yaml was found', {
-      hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD, or create one: zkops init ADDRESS',
+    throw new ZkopsError('usage', '--member requires an ensemble, but none was specified or found', {
+      hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD, or save that address: zkops init ADDRESS',
     })
   })
   if (target.source.kind === 'connect') {
@@ -28,14 +30,7 @@ export async function selectMembers(
   const servers = [...new Set(selection.ids ?? allIds)].map((id) => {
     const server = selectedServer(target, id)
     if (server.exec !== null || isLocalHost(server.host)) return { ...server, reachesStopped: true }
-    if (target.source.kind === 'host') {
-      throw new ZkopsError('usage', `cannot read the files of server ${id}: it is on another host`, {
-        hint: `Pass --connect ssh://${server.host} --sudo.`,
-      })
-    }
-    throw new ZkopsError('usage', `cannot read the files of server ${id}: the inventory has no exec`, {
-      hint: 'Add a line such as "exec: ssh {host}" to the ensemble in zkops.yaml. See: zkops help inventory',
-    })
+    throw new ZkopsError('usage', `cannot read the files of server ${id}: it is on another host`, { hint: NEEDS_HOSTS })
   })
   return { servers, zookeeper: target.zookeeper, given: target.given }
 }

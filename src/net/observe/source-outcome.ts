@@ -12,8 +12,8 @@ export type FailureBySource = Partial<Record<Source, SourceFailure>>
 /** Keyed by the error code of the AdminServer's failure. */
 const ADMIN_REMEDIES: Readonly<Record<string, string>> = {
   'server.tls':
-    'For an AdminServer with HTTPS, pass its CA certificate with --admin-tls-ca, or set admin.tls in zkops.yaml. For one with HTTP, remove those settings.',
-  'server.auth-failed': 'Pass --admin-auth-user and --admin-password-file, or set admin.auth in zkops.yaml.',
+    'For an AdminServer with HTTPS, pass its CA certificate with --admin-tls-ca. For one with HTTP, remove those settings.',
+  'server.auth-failed': 'Pass --admin-auth-user and --admin-password-file.',
 }
 
 export function memberFromSources(

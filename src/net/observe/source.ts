@@ -49,7 +49,7 @@ export function sessionEndpoint(
 
 export function noClientPort({ address }: Pick<SourceContext, 'address'>): ZkopsError {
   return new ZkopsError('server.no-port', `the client port of server ${address.id ?? address.host} is unknown`, {
-    hint: 'Specify the port in the server.N entry (server.N=host:2888:3888;2181), in the inventory or in --connect.',
+    hint: 'Specify the port in the server.N entry (server.N=host:2888:3888;2181) or in --connect.',
   })
 }
 

@@ -29,8 +29,6 @@ export type Executor = CommandValues & {
   readonly reachesStopped?: boolean
 }
 
-export const SUDO_EXEC = 'exec: ssh {host} sudo -n sh -c {command}'
-
 export interface Invocation {
   readonly program: string
   readonly args: readonly string[]

@@ -3,8 +3,9 @@
  * script's output (frame.ts): if it has opened, the script arrived unaltered and began to run.
  */
 
+import { SUDO_EXEC } from '../../support/advice.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { type Executor, SUDO_EXEC } from './command.ts'
+import type { Executor } from './command.ts'
 import type { FrameReader } from './frame.ts'
 import { type CommandResult, lastLines } from './run.ts'
 import { execTimeoutMs } from './time-limit.ts'

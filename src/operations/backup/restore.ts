@@ -110,7 +110,7 @@ async function planRestore(
   const notes = [
     ...parts.notes,
     ...requirementNotes(draft.required),
-    'later backups of this data start a new timeline. To restore onto the servers of an inventory, pass --ensemble and --install',
+    'later backups of this data start a new timeline. To restore onto the servers of an ensemble, pass --install',
     ...layout.deploymentNotes(),
   ]
   const directories = layout.directories.map(({ subdirectory, files }) => ({

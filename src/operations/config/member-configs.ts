@@ -39,7 +39,7 @@ export async function memberConfigs(selection: MemberSelection, signal: AbortSig
     if (!(error instanceof ZkopsError)) return []
     const { id, host } = servers[i]!
     const message = `server ${id} was not checked: ${error.message}`
-    const remedy = error.hint ?? 'Check exec in zkops.yaml.'
+    const remedy = error.hint ?? 'Check that the host of the member is up.'
     return [lintFinding('config.not-checked', 'MEDIUM', message, { file: host, member: String(id), remedy })]
   })
   return { read: configs, findings, servers, zookeeper }
@@ -60,7 +60,7 @@ async function memberConfig(server: InventoryServer, signal: AbortSignal): Promi
   const { config, survey } = await locateMember(server, { signal })
   if (config === null || survey.files.config?.status !== 'read') {
     throw new ZkopsError('input.unreadable', `cannot read the zoo.cfg of server ${server.id}: ${whyUnknown(survey)}`, {
-      hint: 'Set config for the server in zkops.yaml, and check that the user of exec can read it.',
+      hint: 'Set config for the server in zkops.yaml, and check its permissions.',
     })
   }
   const loaded = loadSurveyed(server, survey, config)

@@ -82,11 +82,11 @@ function searchedPlaces({ logs, files, directories = [] }: CollectedMember): rea
 function darkHostFindings(darkMembers: readonly PresentMember[], memberCount: number): readonly Finding[] {
   if (darkMembers.length < memberCount || memberCount < 2) {
     return darkMembers.map(({ id, host }) => {
-      const message = `${host}, the host of server ${id}, answers neither exec nor on the client port`
+      const message = `${host}, the host of server ${id}, answers neither a remote command nor on the client port`
       return collectFinding('diagnose.host-dark', 'error', message, { member: String(id) })
     })
   }
-  const message = `none of ${listText(darkMembers.map(({ host }) => host))} answers exec or on the client port`
+  const message = `none of ${listText(darkMembers.map(({ host }) => host))} answers a remote command or on the client port`
   const remedy =
     'Check the network of this machine first, or run the command on another one. The ensemble may be healthy.'
   return [collectFinding('diagnose.host-dark', 'error', message, { remedy })]

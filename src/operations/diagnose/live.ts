@@ -79,13 +79,13 @@ export function collectHint(
 ): string | undefined {
   const isCauseUnknown = cause === undefined || isSymptom(cause) || SEEN_FROM_OUTSIDE.test(cause.code)
   if (live !== undefined) {
-    const { servers, flags } = live.target
+    const { servers } = live.target
     if (servers.some(({ exec }) => exec !== null) && (isCauseUnknown || loggedServerCount < servers.length)) {
-      return `To add the logs and the state of every member's host, run: zkops diagnose${flags} --collect`
+      return `To add the logs and the state of every member's host, run: zkops diagnose --collect`
     }
   }
   if (!isCauseUnknown) return undefined
   const passLogsHint =
     loggedServerCount === 0 && cause !== undefined ? 'To find the cause, pass the server logs as arguments. ' : ''
-  return `${passLogsHint}With exec in zkops.yaml, --collect adds the logs and the state of every member's host (zkops help collect).`
+  return `${passLogsHint}With --connect ssh://HOST --sudo, --collect adds the logs and the state of every member's host (zkops help collect).`
 }

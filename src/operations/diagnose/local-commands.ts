@@ -49,9 +49,7 @@ function localInquiry(inquiry: Inquiry, code: string, evidence: Evidence): Inqui
   if (command === 'health check' && present !== undefined) return explanationOf(code)
   const readsFiles = command === 'data doctor' || command === 'snapshot du'
   if (bundleFlags !== undefined && !readsFiles) {
-    // Lint reads the configurations through the inventory. The other commands connect as this run did.
-    const liveFlags = command === 'config lint' ? undefined : collected?.flags
-    return { command, args: liveFlags || bundleFlags }
+    return { command, args: collected === undefined ? bundleFlags : '' }
   }
   if (command === 'data doctor' && isPod(host!.id, evidence)) return { command: 'help', args: 'repair-a-pod' }
   // The paths in the log of a container do not exist on its host.

@@ -31,7 +31,7 @@ export async function readSources(options: SourceOptions): Promise<Sources> {
       'usage',
       'nothing to diagnose: pass server logs, configuration files, data directories or archives',
       {
-        hint: 'Pass - to read a log from standard input, --connect HOST:PORT to check a running ensemble, or --collect to read the members in zkops.yaml.',
+        hint: 'Pass - to read a log from standard input, --connect HOST:PORT to check a running ensemble, or --connect ssh://HOST --sudo --collect to read the hosts of all members.',
       },
     )
   }

@@ -72,7 +72,7 @@ export const PIPELINE_FINDINGS = {
     cause: 'The member is down, is older than 3.6, or allows neither mntr nor AdminServer queries.',
     evidence: 'The member.',
     remedy:
-      'On 3.6 and later, add mntr to 4lw.commands.whitelist, or set the AdminServer port in zkops.yaml (3.10 also needs admin.enableServer=true).',
+      'On 3.6 and later, add mntr to 4lw.commands.whitelist, or enable the AdminServer (3.10 needs admin.enableServer=true).',
     source: 'ServerMetrics (3.6 and later)',
   },
 } satisfies FindingCatalogue

@@ -12,7 +12,7 @@ import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/pr
 import { routesOf } from '../../ensemble/routes.ts'
 import { checkClientStores } from '../../ensemble/security/client-stores.ts'
 import { checkLogins } from '../../ensemble/security/logins.ts'
-import { forEnsemble, timeoutOf } from '../../ensemble/security/next-start.ts'
+import { timeoutOf } from '../../ensemble/security/next-start.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import { isUnknownStart } from '../../hosts/survey/next-start.ts'
@@ -64,9 +64,7 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
 
   const tlsVerdict = judgeQuorumTls(tlsEvidence, restarts)
   const timeoutAnswers = tlsEvidence.filter(({ id }) => judged.includes(id)).flatMap(quorumStoreTimeouts)
-  const securityAnswers = [...storeAnswers, loginAnswers, tlsVerdict.answers, timeoutAnswers]
-    .flat()
-    .map((outcome) => forEnsemble(outcome, target.flags))
+  const securityAnswers = [...storeAnswers, loginAnswers, tlsVerdict.answers, timeoutAnswers].flat()
   return { ...tlsVerdict, answers: [memberAnswers, securityAnswers, dataAnswers].flat() }
 }
 

@@ -1,4 +1,5 @@
 /* The `zkops explain` entries for the findings of `health check` and `ensemble status`. */
+import { GET_HOSTS } from '../../support/advice.ts'
 import type { FindingCatalogue } from '../../support/finding.ts'
 import { RULES } from './rules/index.ts'
 
@@ -9,8 +10,7 @@ export const HEALTH_FINDINGS: FindingCatalogue = {
     cause: 'The check has no access to a host, no earlier run, or no response or metric from a member.',
     evidence:
       'The reason and the rules, in Nagios output and under checks in JSON. Their status is unknown, which does not change the verdict.',
-    remedy:
-      'To check disks, memory and files, pass --local on each member or set exec in zkops.yaml. To detect changes, pass --state.',
+    remedy: `To detect changes, pass --state. To check disks, memory and files, ${GET_HOSTS}.`,
     source: 'zkops help health',
   },
   'health.keeper': {

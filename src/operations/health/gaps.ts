@@ -1,12 +1,13 @@
 /* The reasons why a rule lacks its data, and the steps that supply it. */
 
 import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { GET_HOSTS, GET_ROOT } from '../../support/advice.ts'
 import { groupBy } from '../../support/group.ts'
 import { namesOf } from './rule.ts'
 
 const REASONS = {
-  host: 'no access to the host; use --local on the member, or exec in zkops.yaml',
-  exec: 'no result from exec',
+  host: 'no access to the host',
+  exec: 'no result from the host',
   off: 'host checks are off (--no-local)',
   process: 'the server process or its zoo.cfg cannot be read on the host',
   stateless: 'no state file; pass --state',
@@ -16,7 +17,7 @@ const REASONS = {
   slow: 'not reported; the AdminServer did not answer in time',
   unreported: 'not reported by this release or metrics provider, or not yet',
   membership: 'not all voters are known and reachable',
-  unused: 'not used with these flags and this zkops.yaml',
+  unused: 'not used with these flags and settings',
   session: 'requests are outstanding, and no session could be timed',
   port: 'a client port is not published to this machine, or is at its connection limit',
   silent: 'not serving or not responding',
@@ -54,10 +55,10 @@ export function whyNotFromAdmin({ answer }: ObservedMember): Reason {
 }
 
 const STEPS: Readonly<Partial<Record<Reason, string>>> = {
-  host: 'pass --connect ssh://HOST, set exec in zkops.yaml, or run this on each member',
+  host: GET_HOSTS,
   stateless: 'pass --state FILE',
   whitelist: 'add mntr and conf to 4lw.commands.whitelist',
-  admin: 'enable the AdminServer, on port 8080 or ports.admin of zkops.yaml',
+  admin: 'enable the AdminServer',
   slow: 'raise --timeout, because the AdminServer is slow or its port is filtered',
 }
 
@@ -67,7 +68,7 @@ const STEPS: Readonly<Partial<Record<Reason, string>>> = {
  */
 export function bestStep(gaps: readonly Gap[], disks?: Gap): string | undefined {
   const failed = gaps.find(({ reason }) => reason === 'process')
-  if (failed !== undefined) return `run as the server's user, or set config in zkops.yaml (${gapText(failed)})`
+  if (failed !== undefined) return `${GET_ROOT} (${gapText(failed)})`
   if (disks?.reason === 'off') return 'omit --no-local'
   if (disks?.reason === 'host') return STEPS.host
   const byStep = [...groupBy(gaps, ({ reason }) => STEPS[reason])]

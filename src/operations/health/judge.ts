@@ -48,7 +48,7 @@ function windowOfRole(member: ObservedMember | null, view: HealthView, windows: 
 function remedyOf(rule: Rule, { remedy = rule.remedy, member }: Issue, { members, expected }: HealthView): string {
   const key = member && memberKey(member)
   if (!members.some(isKeeper)) return remedyText(remedy, expected.target, key)
-  return remedyText(keeperRemedy(rule.code) ?? remedy, { flags: '', ...expected.target, omitsDiagnose: true }, key)
+  return remedyText(keeperRemedy(rule.code) ?? remedy, { ...expected.target, omitsDiagnose: true }, key)
 }
 
 function findingOf(rule: Rule, issue: Issue, silence: Silence | null, view: HealthView): Finding {

@@ -34,7 +34,7 @@ const APPLICABLE: Readonly<Record<string, Applicable>> = {
   standalone: { remedy: `Keep clients away from it, and compare its ${RAFT} and its data with those of the others.` },
   'member-down': {},
   'member-unreachable': {
-    remedy: "List every member's tcp_port in --connect or zkops.yaml, or check the member on its own host.",
+    remedy: "List every member's tcp_port in --connect, or check the member on its own host.",
   },
   'tls-mismatch': {},
   'not-serving': { remedy: `Read the member's log, and check that it can reach the ports in ${RAFT}.` },
@@ -44,9 +44,9 @@ const APPLICABLE: Readonly<Record<string, Applicable>> = {
   'role-differs': { remedy: `Compare the role in zkops.yaml with can_become_leader in ${RAFT}.` },
   'config-differs': { remedy: `Compare /keeper/config and ${RAFT} on all members.` },
   'members-differ': {
-    remedy: ({ live }) => `Update zkops.yaml to match the running membership: ${live('znode get /keeper/config')}`,
+    remedy: 'Update the list of servers to match the running membership: zkops znode get /keeper/config',
   },
-  'members-unknown': { remedy: `List all servers of ${RAFT}, with their tcp_port, in --connect or zkops.yaml.` },
+  'members-unknown': { remedy: `List all servers of ${RAFT}, with their tcp_port, in --connect.` },
   'even-voters': { remedy: `Add or remove a server in ${RAFT}.` },
   'domain-majority': { remedy: `Spread the servers of ${RAFT} so that no zone holds a majority.` },
   'zxid-back': { remedy: `${POSITIONS} If the member was restored on purpose, delete the state file.` },

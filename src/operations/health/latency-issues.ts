@@ -30,8 +30,7 @@ export function percentileNote(member: ObservedMember, name: string, what: strin
     severity: 'info',
     message: `the 99th percentile ${what} ${period} is ${rounded(value)} ms`,
     evidence: { value, warn: limits.warn, critical: limits.critical },
-    remedy: ({ live }) =>
-      `No action is needed unless clients are affected now. To measure that, run: ${live('health canary')}`,
+    remedy: 'No action is needed unless clients are affected now. To measure that, run: zkops health canary',
   }
 }
 

@@ -100,7 +100,7 @@ function hasChangedStores({ survey, config, answer }: KnownMember, prefix: strin
 /** Judges the stores and JAAS files on disk: a server may keep using those that it loaded at its start. */
 async function checkSecurity(
   members: readonly KnownMember[],
-  { flags, tls }: Target,
+  { tls }: Target,
   signal: AbortSignal,
 ): Promise<readonly Answer[]> {
   const servingMembers = members.filter(({ hasRelease }) => hasRelease)
@@ -112,7 +112,6 @@ async function checkSecurity(
 
   const { checkClientStores } = await import('../../ensemble/security/client-stores.ts')
   const { checkLogins } = await import('../../ensemble/security/logins.ts')
-  const { forEnsemble } = await import('../../ensemble/security/next-start.ts')
   const { judgeStoresOnDisk } = await import('../../ensemble/network/quorum-tls.ts')
   const [{ faults }, ...answers] = await Promise.all([
     judgeStoresOnDisk(peers, signal),
@@ -122,5 +121,5 @@ async function checkSecurity(
   const quorumAnswers = faults.map(({ member: server, message, remedy = 'Correct the stores' }): Answer => {
     return { ...no('quorum-tls', message, remedy), question: 'quorum-tls', server }
   })
-  return [...answers.flat(), ...quorumAnswers].map((outcome) => forEnsemble(outcome, flags))
+  return [...answers.flat(), ...quorumAnswers]
 }

@@ -32,7 +32,7 @@ export async function prepareRun(options: CheckOptions): Promise<Run> {
   const { target } = found
   const repository = options.backup ?? target.backup
   if (repository === undefined && options.only.some((name) => name.endsWith('backup-age'))) {
-    throw new ZkopsError('usage', 'the rule backup-age requires --repo, or backup.repo in zkops.yaml')
+    throw new ZkopsError('usage', 'the rule backup-age requires --repo')
   }
 
   const limits = limitsFrom(target.thresholds, options)

@@ -26,7 +26,7 @@ export interface Expectations {
 }
 
 export function expectationsOf(
-  { servers, connect, source, flags }: Target,
+  { servers, connect, source }: Target,
   { state, omitsDiagnose }: Partial<RemedyTarget> = {},
 ): Expectations {
   const zones = servers.flatMap(({ id, zone }) => (zone === null ? [] : [[id, zone] as const]))
@@ -35,7 +35,7 @@ export function expectationsOf(
     zones: new Map(source.kind === 'inventory' ? zones : []),
     ensemble: servers.length > 1 || (servers.length === 0 && connect.length > 1),
     singleMember: false,
-    target: { servers, flags, state, omitsDiagnose },
+    target: { servers, state, omitsDiagnose },
   }
 }
 

@@ -59,7 +59,7 @@ export class DataSwap {
     const sitesToStart = awaitsRelease ? [] : sites.filter((site) => !idle.includes(site))
     const changes = isContinued ? [] : this.#changePhases()
     const notes = isContinued ? [CONTINUED] : changeNotes(sites, this.#replacement)
-    const undo = `zkops data undo ${data.bundle}${target.flags}${needsHold ? ' --hold' : ''} --confirm ${target.ensemble}`
+    const undo = `zkops data undo ${data.bundle}${needsHold ? ' --hold' : ''} --confirm ${target.ensemble}`
     return {
       ...this.#replacement,
       data,
@@ -75,10 +75,7 @@ export class DataSwap {
           this.#sites = leased
           return run()
         }),
-      verify: async () => [
-        ...(await this.#verify(sitesToStart)),
-        ...unstartedChecks(idle, awaitsRelease, target.flags),
-      ],
+      verify: async () => [...(await this.#verify(sitesToStart)), ...unstartedChecks(idle, awaitsRelease)],
     }
   }
 
@@ -147,10 +144,10 @@ function changeNotes(sites: readonly MemberSite[], replacement: Replacement): re
   return [...directoryNotes(sites), ...moveNotes(sites), ...sites.flatMap(ownerNotes), downtime, ...replacement.notes]
 }
 
-function unstartedChecks(idle: readonly MemberSite[], awaitsRelease: boolean, flags: string): readonly Check[] {
+function unstartedChecks(idle: readonly MemberSite[], awaitsRelease: boolean): readonly Check[] {
   const check = 'every member serves'
   if (idle.length > 0) {
-    const detail = `${sitesName(idle)} had no data, and stayed stopped. For the next step, run: zkops diagnose --collect${flags}`
+    const detail = `${sitesName(idle)} had no data, and stayed stopped. For the next step, run: zkops diagnose --collect`
     return [{ check, ok: false, detail }]
   }
   const detail = 'the files are ready, and the pods are held. Repeat this command with --hold, or after their release'

@@ -98,7 +98,7 @@ function unfitHostRefusal(
   const occupancyOf = (server: NewServer) => (attempt !== 'first' && hasOwnId(server) ? 'leftover' : 'empty')
   const expectedEmpty = servers.filter((server) => occupancyOf(server) === 'empty')
   return (
-    inUseRefusal(expectedEmpty, target) ??
+    inUseRefusal(expectedEmpty) ??
     tlsRefusal(target, servers) ??
     hostsRefusal(servers, { releases: [release], snapshotBytes: 0 }, occupancyOf)
   )
@@ -120,12 +120,13 @@ async function attemptOf(target: Target, key: string, servers: readonly NewServe
   return hasStarted && servers.every(hasOwnId) ? 'continued' : 'first'
 }
 
-function inUseRefusal(servers: readonly NewServer[], target: Target): Refusal | null {
+function inUseRefusal(servers: readonly NewServer[]): Refusal | null {
   const serves = (server: NewServer): boolean => server.observed.answer !== null && !factsOf(server)?.runsSample
   const hasData = (server: NewServer): boolean => hasOwnId(server) && factsOf(server)!.data !== undefined
   const usedServers = servers.filter((server) => serves(server) || hasData(server))
   if (usedServers.length === 0) return null
-  const advice = `To apply a profile to an existing ensemble, pass --output DIR in place of --install, and run: zkops roll config DIR${target.flags}`
+  const advice =
+    'To apply a profile to an existing ensemble, pass --output DIR in place of --install, and run: zkops roll config DIR'
   return refusal('running', `ZooKeeper already runs or has data on ${sitesName(usedServers)}. ${advice}`)
 }
 

@@ -10,7 +10,7 @@ import type { PathMember } from '../../ensemble/network/model.ts'
 import { faultsText, probePaths, uncheckedText } from '../../ensemble/network/paths.ts'
 import { isUnreached } from '../../ensemble/outage.ts'
 import { type HostNeeds, newHostRefusal, type Occupancy } from '../../ensemble/preflight/new-host.ts'
-import { SUDO_EXEC } from '../../net/remote/command.ts'
+import { NEEDS_HOSTS } from '../../support/advice.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { CONFIG_NAME } from '../config/generate/service.ts'
@@ -24,8 +24,8 @@ export function platformRefusal(servers: readonly InventoryServer[]): Refusal | 
   const containerServer = servers.find(({ exec }) => entersContainer(exec) || POD_PLACEHOLDER.test(exec ?? ''))
   if (containerServer !== undefined) return containerRefusal(KUBERNETES_EXEC.test(containerServer.exec!))
   const executor = servers.find(({ exec }) => exec === null)
-  const advice = `Pass --connect ssh://HOST --sudo, or set it for the ensemble in zkops.yaml, as in "${SUDO_EXEC}"`
-  return executor === undefined ? null : refusal('no-executor', `${siteName({ executor })} has no exec. ${advice}`)
+  if (executor === undefined) return null
+  return refusal('no-executor', `there is no access to the host of ${siteName({ executor })}. ${NEEDS_HOSTS}`)
 }
 
 export function containerRefusal(isPod: boolean): Refusal {

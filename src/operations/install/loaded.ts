@@ -68,7 +68,7 @@ function confirmLoaded(installed: Installed, evidence: LoadEvidence, firstNewLog
   // Conflicts have been ruled out, so a visible process uses the right directories.
   const isProcessVisible = conflicts !== undefined
   if (isProven || isProcessVisible) return { answer: 'yes' }
-  return unknown('the files are in place, but exec cannot see which directories the process uses')
+  return unknown('the files are in place, but zkops cannot see which directories the process uses')
 }
 
 function expectedFiles({ zxid }: Installed, { originals }: InstalledFiles): readonly NamedFile[] {

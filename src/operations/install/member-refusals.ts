@@ -8,7 +8,6 @@ import { nearestEntry } from '../../change/member/host-files.ts'
 import { otherEnsembleRefusal } from '../../change/member/join-gates.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import type { Target } from '../../config/inventory/target.ts'
 import { evidenceOf } from '../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../ensemble/stop/verdict.ts'
 import { storedList } from '../../ensemble/stored-membership.ts'
@@ -19,11 +18,7 @@ import type { ZkopsError } from '../../support/errors.ts'
 import type { MemberSite } from './member-site.ts'
 
 /** A stop loses a tree that exists only in memory, and no undo brings it back. */
-export function onlyCopyRefusal(
-  sites: readonly MemberSite[],
-  membership: Membership | null,
-  { flags }: Target,
-): Refusal | null {
+export function onlyCopyRefusal(sites: readonly MemberSite[], membership: Membership | null): Refusal | null {
   const evidence = sites.map(({ executor: { id, role }, answer, survey }) => ({
     ...evidenceOf(id, answer, survey),
     votes: role !== 'observer',
@@ -31,7 +26,7 @@ export function onlyCopyRefusal(
   for (const member of evidence) {
     const verdict = judgeStop(member, evidence, membership)
     if (verdict.answer === 'no' && verdict.isOnlyCopy) {
-      return unsavedRefusal(`server ${member.id}`, verdict, `${flags} --member ${member.id}`)
+      return unsavedRefusal(`server ${member.id}`, verdict, ` --member ${member.id}`)
     }
   }
   return null
@@ -61,7 +56,7 @@ export function absentRefusal(
   const reasons = voters.map((id) => {
     const executor = inventoryServers.find((server) => server.id === id)
     return executor === undefined
-      ? `server ${id} is not in zkops.yaml`
+      ? `server ${id} is not among the servers of the target`
       : `${siteName({ executor })} cannot be examined: ${failures.get(id)?.message}`
   })
   const why = `every voter must get the new data, but ${reasons.join('; ')}`

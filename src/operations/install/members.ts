@@ -58,7 +58,7 @@ export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Pro
   if (target.servers.length === 0) requireInventory(target)
   const { reachedSites, failures } = await openSites(work)
 
-  const unsaved = onlyCopyRefusal(reachedSites, null, target)
+  const unsaved = onlyCopyRefusal(reachedSites, null)
   // A session is a write, which a server without its files may not survive.
   const env = unsaved === null ? await restartEnv(work) : undefined
   const reportedList = env?.observer.first.membership ?? null
@@ -80,7 +80,7 @@ export async function openAllMembers(work: ServerWork, acceptLoss: boolean): Pro
 
   const notes = absentIds.map(
     (id) =>
-      `observer ${id} cannot be reached, and keeps its old data. When its host is back, run: zkops data repair${target.flags} --member ${id} --remedy data.resync`,
+      `observer ${id} cannot be reached, and keeps its old data. When its host is back, run: zkops data repair --member ${id} --remedy data.resync`,
   )
   return { sites, membership, refused, notes }
 }

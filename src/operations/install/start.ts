@@ -67,7 +67,7 @@ export async function startInOrder(
   const { members, loss } = firstQuorum(election)
   if (loss !== undefined) {
     throw new ZkopsError('refused.start-order', `the files are in place, but a start could lose ${loss}`, {
-      hint: `Start the members with "zkops data repair${work.target.flags} --member ${members[0]!.id}".`,
+      hint: `Start the members with "zkops data repair --member ${members[0]!.id}".`,
     })
   }
 

@@ -6,7 +6,8 @@ import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { completeCopy } from '../../input/member/bundles.ts'
 import { type MemberLocation, openMembers, type RemoteCopy } from '../../input/member/open.ts'
-import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
+import { unreadable } from '../../input/member/remote-files.ts'
+import { NEEDS_ROOT } from '../../support/advice.ts'
 import { type MemberTree, readMemberTree } from '../data/member-tree.ts'
 import type { MemberRequest, OpenedMember } from './rehearse.ts'
 
@@ -51,7 +52,7 @@ export async function fetchDataFiles({ remote }: MemberLocation): Promise<void> 
     ({ path, isReadable }) => !isReadable && path.includes('/version-2/'),
   )
   if (unreadableFile !== undefined) {
-    throw unreadable(remote.server, unreadableFile.path, 'permission denied', ACCESS_HINT)
+    throw unreadable(remote.server, unreadableFile.path, 'permission denied', NEEDS_ROOT)
   }
   await remote.fetchAll()
 }

@@ -63,7 +63,7 @@ function missingServiceRefusal(situation: Situation): Refusal | null {
   if (pod !== undefined || service !== undefined) return null
   const needsStop = changesFiles(situation) && isRunning(situation)
   if (!needsStop && !needsStart(situation)) return null
-  return noServiceRefusal(member.name, supervisor, isRunning(situation) ? '' : ', or pass --no-start')
+  return noServiceRefusal(member.name, supervisor, isRunning(situation) ? '' : 'Pass --no-start, or ')
 }
 
 /** Files that are written to a bare mount point let the server start, and the mount later hides them. */

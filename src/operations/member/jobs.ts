@@ -7,7 +7,8 @@ import { isBundleId, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { nextStartOf } from '../../hosts/survey/next-start.ts'
 import { fetchBundle } from '../../input/member/bundles.ts'
-import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
+import { unreadable } from '../../input/member/remote-files.ts'
+import { NEEDS_ROOT } from '../../support/advice.ts'
 import { emptyPlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
 import { examine } from '../data/doctor/examine.ts'
@@ -175,6 +176,6 @@ export async function listMemberUndo(request: CopyRequest): Promise<UndoListing>
   // An undo directory that cannot be read must not be reported as empty.
   const deniedPath =
     files.manifests.size === 0 ? files.denied.find((path) => path.includes(`/${UNDO_DIRECTORY}`)) : undefined
-  if (deniedPath !== undefined) throw unreadable(location.remote.server, deniedPath, 'permission denied', ACCESS_HINT)
+  if (deniedPath !== undefined) throw unreadable(location.remote.server, deniedPath, 'permission denied', NEEDS_ROOT)
   return listUndo({ args: [], root: location.directory })
 }

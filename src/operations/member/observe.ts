@@ -45,7 +45,7 @@ export async function observeForChange(
   const { dataDir, dataLogDir } = copy.host
   await restartEnv.actions.observe([{ ...actionMember(member), dataDir, dataLogDir }], signal)
   const { keeper, readData = dataReader(live, request) } = request
-  return { copy, env: { ...restartEnv, member, keeper, readData, flags: `${found.target.flags} --member ${id}` } }
+  return { copy, env: { ...restartEnv, member, keeper, readData, flags: ` --member ${id}` } }
 }
 
 /** If no server reports a version and the inventory has none, the jars on the member's host decide. */

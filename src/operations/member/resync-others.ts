@@ -47,7 +47,7 @@ export async function planResyncOthers(
 ): Promise<JobChange> {
   const resync = { userOptions, request }
   const { id: keeper, live, accept } = request
-  const { servers, flags } = live.target
+  const { servers } = live.target
 
   const keeperStop = await previewStop(keeper, resync)
   const otherStops: PlannedStop[] = []
@@ -62,7 +62,7 @@ export async function planResyncOthers(
   const unacceptedLoss = userOptions.acceptLoss ? [] : lostPaths
   const refused =
     stops.find(({ change }) => change.refused !== null)?.change.refused ??
-    keeperRefusal({ keeper, kept: keeperStop.znodes, lost: unacceptedLoss, accept, flags })
+    keeperRefusal({ keeper, kept: keeperStop.znodes, lost: unacceptedLoss, accept })
   if (refused !== null) return refusedPreview(plan, refused)
 
   // Each part changes what the next one finds, so all but the first are planned again.

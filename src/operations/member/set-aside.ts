@@ -6,7 +6,6 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { SET_ASIDE } from '../../change/member/join-gates.ts'
-import { targetFlags } from '../../config/inventory/target.ts'
 import { LOSES_NOTHING, NOTHING_APPLIED, reversibleStep } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -33,20 +32,14 @@ function unusedExportFile(id: number): string {
 }
 
 /** Plans the repair that empties the member, and shows the export as its first step. */
-async function planEmptying(
-  options: RepairOptions,
-  exportFile: string,
-  { id, live }: MemberRequest,
-): Promise<JobChange> {
+async function planEmptying(options: RepairOptions, exportFile: string, { id }: MemberRequest): Promise<JobChange> {
   const { plan, ...change } = await repair({ ...options, live: undefined, acceptLoss: true })
   const steps = [
     { n: 0, ...reversibleStep('export', `the tree of server ${id}`, `to ${exportFile}, unless it is empty`) },
     ...plan.steps,
   ]
   const loses = { ...LOSES_NOTHING, uncounted: `writes that only server ${id} has, until you import them` }
-  const notes = [
-    `to review those writes afterwards, run: zkops znode import ${quoted(exportFile)}${targetFlags(live.target.given)} --dry-run`,
-  ]
+  const notes = [`to review those writes afterwards, run: zkops znode import ${quoted(exportFile)} --dry-run`]
   // The export happens in `beforePut`, so there is nothing to apply if the repair itself has no steps.
   const apply = plan.steps.length === 0 ? async () => NOTHING_APPLIED : change.apply
   return { ...change, plan: { ...plan, steps, loses, notes }, findings: [], typed: null, apply }

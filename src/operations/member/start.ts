@@ -85,7 +85,7 @@ export function electionOutlook(election: Election, { isEmpty }: RehearsedJob, e
   const verdict = judgeStart(withStarted(election, startingMembers), member.id, unaskedIds)
   const widerCommand = widerFlags && `zkops data repair${widerFlags} --member ${member.id}`
   return {
-    refused: startOrderRefusal(verdict, accept, found.target.flags, widerCommand),
+    refused: startOrderRefusal(verdict, accept, widerCommand),
     loss: lossOf(verdict),
     notes: electionNotes(election),
   }

@@ -60,14 +60,17 @@ function rootAccessOf({ target, members, hasRoot }: Addition): {
   readonly flags: string
 } {
   const { source, selector, given } = target
-  if (hasRoot) return { flags: target.flags }
+  if (hasRoot) return { flags: '' }
   if (source.kind === 'host' && source.address.scheme === 'ssh') {
     return { flags: targetFlags({ ...given, ...selector, sudo: true }) }
   }
   // `other` is neither a loopback nor a wildcard host. `additionSteps` has checked that there is one.
   const host = members.find((member) => hostKind(member.host) === 'other')!.host
   // An address in the environment would take precedence over the new inventory, unless the ensemble is named.
-  const entry = { inventory: selector.inventory, ensemble: selector.ensemble ?? (selector.connect && 'main') }
+  const entry = {
+    inventory: selector.inventory,
+    ensemble: selector.ensemble ?? ((selector.connect ?? given.config) && 'main'),
+  }
   const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername, authUser, authScheme, passwordFile } = given
   const initFlags = targetFlags({ ...entry, jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername })
   return {

@@ -17,6 +17,7 @@ import { LOCK_PATH } from '../../change/ensemble/lock-znode.ts'
 import { type ChangeStep, type OnlineChange, type Run, runChange } from '../../change/ensemble/runner.ts'
 import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import { changeStepOf, type Phase } from '../../change/install/job.ts'
+import { selectingFlags } from '../../config/inventory/target.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { cutOffError, isCutOff } from '../../ensemble/outage.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
@@ -76,7 +77,7 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
     head: {
       kind: 'reconfig',
       ...ensembleName(seen.target, seen.sessions.addresses),
-      flags: portableFlags(seen.target.flags),
+      flags: portableFlags(selectingFlags(seen.target)),
       hasUndoCommand: true,
       plan,
       data: journalData,
@@ -142,7 +143,7 @@ async function runPhases(steps: readonly StepOf<'install' | 'record'>[], work: R
   const halt = await run.steps(
     steps.map(({ phase, n }) => ({ ...changeStepOf(phase, n, work.joining!.progress), unlocked: true })),
   )
-  if (halt !== null) throw stoppedError(halt.error, stepsDoneText(steps[halt.index]!), work)
+  if (halt !== null) throw stoppedError(halt.error, stepsDoneText(steps[halt.index]!))
 }
 
 /** Returns the last configuration and the servers that joined. Throws `stopped.*` if a request fails. */
@@ -153,7 +154,7 @@ async function runRequests(
 ): Promise<{ readonly committed: CommittedConfig; readonly joined: readonly JoinerObservation[] }> {
   const { seen, signal } = work
   const observe = () => observeAgain(seen, signal)
-  const context = { sessions: seen.sessions, flags: seen.target.flags, observe, signal }
+  const context = { sessions: seen.sessions, observe, signal }
   let { committed } = work
   const joined: JoinerObservation[] = []
   const changeStep = ({ n, shown, request: step }: StepOf<'request'>): ChangeStep => ({
@@ -184,7 +185,7 @@ async function runRequests(
   // `halt.step` is set if the step had begun. After a server error, its request may or may not have been committed.
   const isUndecided = isKind(error, 'server') && halt.step !== undefined
   const progressText = isUndecided ? `the outcome of step ${halt.step} is unknown` : stepsDoneText(steps[halt.index]!)
-  throw stoppedError(error, progressText, work)
+  throw stoppedError(error, progressText)
 }
 
 function stepsDoneText({ n }: MembershipStep): string {
@@ -193,10 +194,9 @@ function stepsDoneText({ n }: MembershipStep): string {
 }
 
 /** Converts the error `KIND.NAME` into `stopped.NAME`, and adds the progress and the commands to resume or abort. */
-function stoppedError(error: ZkopsError, progressText: string, { seen }: ReconfigWork): ZkopsError {
+function stoppedError(error: ZkopsError, progressText: string): ZkopsError {
   const { code, message, hint } = error
-  const { flags } = seen.target
-  const resumeHint = `To continue, run "zkops reconfig resume${flags}". To abort, run "zkops reconfig abort${flags}".`
+  const resumeHint = `To continue, run "zkops reconfig resume". To abort, run "zkops reconfig abort".`
   const details = { hint: hint === undefined ? resumeHint : `${hint} ${resumeHint}`, cause: error }
   return new ZkopsError(
     `stopped${code.slice(errorKind(code).length)}` as ErrorCode,

@@ -183,7 +183,7 @@ export function changeOf(work: ReconfigWork, refused: Refusal | null, findings: 
 /** Refuses a new change while an earlier one is unfinished. */
 export async function refuseIfUnfinished({ target, sessions }: EnsembleObservation): Promise<Refusal | null> {
   const journal = (await unfinishedJournals(ensembleName(target, sessions.addresses))).at(-1)
-  return journal === undefined ? null : unfinishedRefusal(journal, target.flags)
+  return journal === undefined ? null : unfinishedRefusal(journal)
 }
 
 /** The refusal for servers that have no dynamic configuration. */

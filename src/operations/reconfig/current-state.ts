@@ -24,8 +24,6 @@ export interface CurrentState {
   readonly returning?: ReadonlySet<number>
   /** Clients use TLS, and no entry has a client address. */
   readonly tlsOnly?: boolean
-  /** The flags that select the ensemble in the undo command, such as ` --connect …`. */
-  readonly flags?: string
 }
 
 /** The `server.N=…` entry with role and client address, as servers print it. */

@@ -9,12 +9,12 @@ import { completeJoiner, listedEntry, withMembersPorts } from '../../config/join
 import type { Member } from '../../config/member.ts'
 import { releaseFor } from '../../config/release.ts'
 import { idOf, isReplaced } from '../../net/observe/model.ts'
-import { SUDO_EXEC } from '../../net/remote/command.ts'
+import { NEEDS_HOSTS, NEEDS_ROOT } from '../../support/advice.ts'
 import { throwIfRefused } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { generateJoiners } from '../config/joiner/generate-joiners.ts'
 import { listingOf } from '../config/joiner/listing.ts'
-import { inventorySource } from '../config/joiner/remote-source.ts'
+import { inventorySource, NO_READABLE_MEMBER } from '../config/joiner/remote-source.ts'
 import { runningMembers } from '../config/joiner/running.ts'
 import type { Source } from '../config/joiner/source.ts'
 import { platformRefusal } from '../install/host-refusals.ts'
@@ -30,7 +30,7 @@ async function readMemberSource({ target, overview }: EnsembleObservation, signa
   throwIfRefused(platformRefusal(target.servers.filter(({ exec }) => exec !== null)))
   if (typeof source === 'string') {
     throw new ZkopsError('refused.executor', `cannot copy a member's configuration: ${source}`, {
-      hint: `In zkops.yaml, set "${SUDO_EXEC}".`,
+      hint: source === NO_READABLE_MEMBER ? NEEDS_HOSTS : NEEDS_ROOT,
     })
   }
   return source

@@ -1,3 +1,4 @@
+import { GET_HOSTS } from '../../support/advice.ts'
 import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 
 /** Findings about the members' configurations. */
@@ -52,7 +53,7 @@ export const RECONFIG_FINDINGS = {
     summary: 'A setting that reconfig needs could not be checked.',
     cause: 'Servers do not report these settings. Checking them needs zoo.cfg and a session with the leader.',
     evidence: 'The setting and what was unavailable.',
-    remedy: 'Set "config" and "exec" in zkops.yaml, and check that the client ports accept sessions from this host.',
+    remedy: `Check that the client ports accept sessions from this host, and ${GET_HOSTS}.`,
     source: 'QuorumPeerConfig',
   },
   'reconfig.degraded': {

@@ -96,7 +96,7 @@ export async function observeReconfig(
 function withOutage(error: unknown, observed: ObservedEnsemble, target: Target): unknown {
   if (!isCode(error, 'server.refused', 'server.timeout', 'server.connection-loss')) return error
   if (isCutOff(observed)) {
-    const { message, hint } = noAnswerError(targetName(target), observed, target.flags)
+    const { message, hint } = noAnswerError(targetName(target), observed)
     return new ZkopsError(error.code, message, { hint, cause: error })
   }
   const states = new Set(observed.members.map(stateOf))

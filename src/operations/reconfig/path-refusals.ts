@@ -81,10 +81,10 @@ function refusedHandover(before: ParsedMembership, after: ParsedMembership, stat
   if (!isQuorumAlone) return undefined
   const servers = after.servers.size === 1 ? 'the server' : 'all members'
   const steps = [
-    `1. Make sure that "zkops health check${state.flags ?? ''}" reports no error.`,
+    `1. Make sure that "zkops health check" reports no error.`,
     `2. Stop ${servers}.`,
     `3. On ${servers}, set "${lineOf(after, leader)}" in the file that dynamicConfigFile in zoo.cfg names.`,
-    `4. Start ${servers}, and update zkops.yaml`,
+    `4. Start ${servers}, and update any inventory`,
   ]
   const why = `server ${leader} is a quorum by itself, so no member would take over, and ZooKeeper would stop serving`
   return refuse('no-successor', `${why}. Move it during an outage instead: ${steps.join(' ')}`)

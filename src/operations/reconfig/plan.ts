@@ -119,7 +119,7 @@ function undoOf(undoRequest: UndoRequest, currentState: CurrentState, path: Path
     accept.add(reason)
   }
   const flag = accept.size === 0 ? '' : ` --accept ${[...accept].join(' ')}`
-  return `zkops reconfig ${undoRequest.kind} ${argumentsOf(undoRequest)}${flag}${currentState.flags ?? ''}`
+  return `zkops reconfig ${undoRequest.kind} ${argumentsOf(undoRequest)}${flag}`
 }
 
 type Choice = { readonly path: Path; readonly refused?: undefined } | { readonly refused: Refusal }

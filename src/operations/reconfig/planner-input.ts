@@ -40,7 +40,6 @@ export async function currentStateOf(
     tlsOnly:
       sessions.access.tls !== null &&
       [...membership.lines.values()].every((line) => !line.client && !line.secureClient),
-    flags: target.flags,
   }
 }
 

@@ -7,12 +7,12 @@ const REJECTIONS: Readonly<Record<string, readonly [code: CodeName<'refused'>, m
   'server.reconfig-disabled': [
     'reconfig-disabled',
     'the leader rejects membership changes: it runs without reconfigEnabled=true',
-    'To set reconfigEnabled=true on every member, run "zkops reconfig enable{flags}".',
+    'To set reconfigEnabled=true on every member, run "zkops reconfig enable".',
   ],
   'server.unimplemented': [
     'standalone',
     'a standalone server does not accept membership changes',
-    'To give it a server.N entry and standaloneEnabled=false, run "zkops reconfig enable{flags}".',
+    'To give it a server.N entry and standaloneEnabled=false, run "zkops reconfig enable".',
   ],
   'server.bad-arguments': [
     'bad-arguments',
@@ -41,10 +41,10 @@ const REJECTIONS: Readonly<Record<string, readonly [code: CodeName<'refused'>, m
   ],
 }
 
-export function explainRejection(error: unknown, flags: string): unknown {
+export function explainRejection(error: unknown): unknown {
   if (!(error instanceof ZkopsError)) return error
   const rejection = REJECTIONS[error.code]
   if (rejection === undefined) return error
   const [code, what, hint] = rejection
-  return new ZkopsError(`refused.${code}`, what, { hint: hint.replace('{flags}', () => flags), cause: error })
+  return new ZkopsError(`refused.${code}`, what, { hint, cause: error })
 }

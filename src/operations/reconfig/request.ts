@@ -44,8 +44,6 @@ const UNCERTAIN = [
 
 export interface RequestContext {
   readonly sessions: Sessions
-  /** The flags that select this ensemble in suggested commands. */
-  readonly flags: string
   /** Queries the members, to find out why no session can be opened. */
   readonly observe: () => Promise<Pick<ObservedEnsemble, 'members' | 'membership'>>
   readonly signal: AbortSignal
@@ -56,7 +54,7 @@ export interface RequestContext {
  * `stopped.*` if it was applied or still may be.
  */
 export async function request(step: ReconfigStep, version: bigint, context: RequestContext): Promise<CommittedConfig> {
-  const { sessions, flags, signal } = context
+  const { sessions, signal } = context
   const until = clock.now() + HANDOVER_MS
   const readBack = async (): Promise<CommittedConfig | null> => {
     signal.throwIfAborted()
@@ -72,7 +70,7 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
     const currentConfig = await pollUntil(until, signal, readBack, (committed) => committed !== null)
     if (currentConfig !== null && sameMembership(currentConfig.membership, step.to)) return currentConfig
     if (currentConfig !== null && currentConfig.version !== version) {
-      throw mayBeApplied ? concurrentChangeError(currentConfig, flags) : versionChangedError(currentConfig, version)
+      throw mayBeApplied ? concurrentChangeError(currentConfig) : versionChangedError(currentConfig, version)
     }
     if (clock.now() > until) throw await timeoutError(currentConfig, context)
     await clock.sleep(RETRY_MS, signal)
@@ -83,7 +81,7 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
 async function send(
   { joining, leaving, members }: ReconfigStep,
   version: bigint,
-  { sessions, flags, signal }: RequestContext,
+  { sessions, signal }: RequestContext,
 ): Promise<'applied' | 'not-applied' | 'unknown'> {
   try {
     await sessions.withAuthorizedMember(
@@ -94,7 +92,7 @@ async function send(
   } catch (error) {
     const isConflict = isCode(error, 'server.reconfig-in-progress', 'server.bad-version')
     const isUncertain = isCode(error, ...UNCERTAIN)
-    if (!isConflict && !isUncertain) throw explainRejection(error, flags)
+    if (!isConflict && !isUncertain) throw explainRejection(error)
     signal.throwIfAborted()
     return isUncertain ? 'unknown' : 'not-applied'
   }
@@ -102,7 +100,7 @@ async function send(
 
 /** `committed` is the configuration that was last read back, or null if it could not be read. */
 async function timeoutError(committed: CommittedConfig | null, context: RequestContext): Promise<ZkopsError> {
-  return committed === null ? unreadableConfigError(context) : undecidedError(committed.version, context.flags)
+  return committed === null ? unreadableConfigError(context) : undecidedError(committed.version)
 }
 
 export function versionChangedError({ version, membership }: CommittedConfig, planned: bigint): ZkopsError {
@@ -112,32 +110,32 @@ export function versionChangedError({ version, membership }: CommittedConfig, pl
   })
 }
 
-function concurrentChangeError({ version, membership }: CommittedConfig, flags: string): ZkopsError {
+function concurrentChangeError({ version, membership }: CommittedConfig): ZkopsError {
   const message = `another client is changing the membership: the committed version ${hex64(version)} is not the requested membership`
   return new ZkopsError('stopped.moved', message, {
-    hint: `Abort this change (zkops reconfig abort${flags}), and plan again from the current membership: ${entriesOf(membership).join(' ')}`,
+    hint: `Abort this change (zkops reconfig abort), and plan again from the current membership: ${entriesOf(membership).join(' ')}`,
   })
 }
 
 /** The error omits the version that was read before the request, which may be outdated. */
-async function unreadableConfigError({ observe, flags }: RequestContext): Promise<ZkopsError> {
+async function unreadableConfigError({ observe }: RequestContext): Promise<ZkopsError> {
   const observed = await observe()
   const cutOff = isCutOff(observed)
   const what = cutOff ? CUT_OFF : 'the outcome is unknown: no member accepts a session'
-  const advice = cutOff ? CUT_OFF_HINT : noSessionAdvice(observed, flags)
+  const advice = cutOff ? CUT_OFF_HINT : noSessionAdvice(observed)
   return new ZkopsError('stopped.undecided', `the request may have been committed, but ${what}`, {
-    hint: `${advice} Then run "zkops reconfig resume${flags}".`,
+    hint: `${advice} Then run "zkops reconfig resume".`,
   })
 }
 
-function noSessionAdvice(observed: Pick<ObservedEnsemble, 'members' | 'membership'>, flags: string): string {
+function noSessionAdvice(observed: Pick<ObservedEnsemble, 'members' | 'membership'>): string {
   if (observed.members.some(({ answer }) => answer === null)) return noQuorumHint(observed)
-  return `Check the members (zkops ensemble status${flags}) and the network (zkops health network${flags}).`
+  return 'Check the members (zkops ensemble status) and the network (zkops health network).'
 }
 
-function undecidedError(version: bigint, flags: string): ZkopsError {
+function undecidedError(version: bigint): ZkopsError {
   const what = `the outcome is unknown: the committed version is still ${hex64(version)}, but the change may be committed later`
   return new ZkopsError('stopped.undecided', what, {
-    hint: `Check that both the old and the new members have a quorum (zkops ensemble status${flags}), then run "zkops reconfig resume${flags}".`,
+    hint: `Check that both the old and the new members have a quorum (zkops ensemble status), then run "zkops reconfig resume".`,
   })
 }

@@ -80,7 +80,7 @@ export async function planResume(
   const memberships = journal.plan.base.memberships.map(parseMembership)
   const appliedCount = memberships.findLastIndex((membership) => sameMembership(membership, committed.membership))
   if (appliedCount < 0) {
-    const why = `version ${hex64(committed.version)} matches no membership in ${journal.id}: another client changed the membership. Run "zkops reconfig abort${seen.target.flags}" and plan again`
+    const why = `version ${hex64(committed.version)} matches no membership in ${journal.id}: another client changed the membership. Run "zkops reconfig abort" and plan again`
     return refusedResume(refusal('moved', why))
   }
 

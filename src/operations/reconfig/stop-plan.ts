@@ -20,7 +20,6 @@ export interface Stop {
 
 /** systemd waits while the server closes its sessions and exits. */
 const COMMAND_TIMEOUT_MS = 90_000
-const STOP_EXAMPLE = 'Set stop in zkops.yaml, for example stop: sudo systemctl stop zookeeper'
 
 /** Marks the members on whose hosts a joiner is installed, because their stop commands would stop that joiner. */
 export function withSuccessors(
@@ -55,7 +54,7 @@ export async function stopsOf(
   return leaving.flatMap((member, i) => {
     const supervisor = actions.supervisor(members[i]!)
     const { finalStop = supervisor.stop, disable } = supervisor
-    if (finalStop === undefined) throw noCommandError(ids[i]!, 'stopped', supervisor, STOP_EXAMPLE)
+    if (finalStop === undefined) throw noCommandError(ids[i]!, 'stopped', supervisor, 'stop')
     const stopActions = disable === undefined ? [finalStop] : [finalStop, disable]
     return stopActions.map((action) => ({ member, action, supervisor }))
   })

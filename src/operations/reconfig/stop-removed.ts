@@ -64,7 +64,7 @@ export async function stopRemoved(
   const halt = await run.steps(steps)
   if (halt === null) return { open: 0, verified: checks }
   if (!isCode(halt.error, 'stopped.command', 'stopped.not-proved')) throw halt.error
-  const stopped = failureReport(halt.error, context.seen.target.flags)
+  const stopped = failureReport(halt.error)
   return { open: stops.length - halt.index, verified: checks, stopped }
 }
 
@@ -75,9 +75,9 @@ function requireSafeToStop(id: number, verified: readonly Check[]): void {
   throw new ZkopsError('stopped.not-proved', why)
 }
 
-function failureReport({ code, message, hint }: ZkopsError, flags: string): Stopped {
+function failureReport({ code, message, hint }: ZkopsError): Stopped {
   const why = code === 'stopped.command' ? `the membership was changed, but ${message}` : message
-  const retry = `To retry, run "zkops reconfig resume${flags}". To leave the server as it is, run "zkops reconfig abort${flags}".`
+  const retry = `To retry, run "zkops reconfig resume". To leave the server as it is, run "zkops reconfig abort".`
   return { code, why, hint: hint === undefined ? retry : `${hint}\n${retry}` }
 }
 

@@ -42,13 +42,13 @@ const STORE_MS = 5000
 
 export async function verifyReconfig(committed: CommittedConfig, context: VerifyContext): Promise<readonly Check[]> {
   const settled = await settle(committed, context)
-  requireContact(settled.overview, committed.version, context)
+  requireContact(settled.overview, committed.version)
   const write = await quorumWrite(settled.overview, context.sessions)
   // The write may have failed only because this machine has lost contact with the ensemble.
   if (write.ok === false) {
     const { addresses, sessions, signal } = context
     const observed = await observeEnsemble(addresses, { ...sessions.access, discover: false, signal })
-    requireContact(observed, committed.version, context)
+    requireContact(observed, committed.version)
   }
   // A server reports the new version shortly before it has rewritten its files.
   const checkStored = () => storedCheck(settled.overview.members, committed, context.target, context.signal)
@@ -80,10 +80,10 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
 }
 
 /** Throws `stopped.unreachable`, which leaves the journal open so that a resume verifies the change. */
-function requireContact(observed: Overview | ObservedEnsemble, version: bigint, { target }: VerifyContext): void {
+function requireContact(observed: Overview | ObservedEnsemble, version: bigint): void {
   if (!isCutOff(observed)) return
   throw new ZkopsError('stopped.unreachable', `version ${hex64(version)} was committed, but now ${CUT_OFF}`, {
-    hint: `${CUT_OFF_HINT} To verify the change, run "zkops reconfig resume${target.flags}".`,
+    hint: `${CUT_OFF_HINT} To verify the change, run "zkops reconfig resume".`,
   })
 }
 

@@ -80,7 +80,7 @@ export async function deploymentOf(
       ...inventoryPhases(target, data.update, 'list only the new members'),
       startPhase(sites, work, { mayRun }),
     ],
-    undo: "a printed command stops the new members, and puts back the survivors' files and zkops.yaml",
+    undo: "a printed command stops the new members, and puts back the survivors' files and any inventory",
     undoCommand: [...undoCommands(sites), ...data.inventoryUndo].join(' && '),
     verify: () => verifyInstalled(sites, data, work),
   }

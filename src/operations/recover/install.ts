@@ -145,7 +145,7 @@ async function openSurvivors(
   const servers = target.servers.filter(({ id }) => ids.includes(id))
   const survivors = await onEach(servers, (server) => openSite(server, work))
   await requireFenced(target, ids, install)
-  throwIfRefused(onlyCopyRefusal(survivors, null, target))
+  throwIfRefused(onlyCopyRefusal(survivors, null))
   for (const site of survivors) throwIfRefused(siteRefusal(site, survivors, null))
   return survivors
 }

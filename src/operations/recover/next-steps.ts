@@ -45,7 +45,7 @@ export function nextSteps(
     fenceStep(lost),
     ...deploySteps(generated, output),
     `Verify the members${tls}: zkops recover verify ${quoted(output)} --connect ${quoted(clients.join(','))}`,
-    'List only the new members in zkops.yaml. With --member and --install, zkops does the steps from 2 to this one.',
+    'Give the clients and any inventory only the new members. With --member and --install, zkops does the steps from 2 to this one.',
     majority ? LOSSLESS_CLIENT_STEP : CLIENT_STEP,
   ]
 }

@@ -21,6 +21,7 @@ import { type OnlineChange, type Run, runChange, type StepAction } from '../../c
 import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import { comparisonChecks } from '../../change/restart/aspects.ts'
 import { lockCheck, lockSession } from '../../change/restart/sessions.ts'
+import { selectingFlags } from '../../config/inventory/target.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { maintenanceOf } from '../../ensemble/state/find-window.ts'
 import { clock } from '../../support/clock.ts'
@@ -41,7 +42,7 @@ export function applyRoll(work: RollWork): Promise<RollApplied> {
     head: {
       kind: 'roll',
       ...name,
-      flags: portableFlags(work.found.target.flags),
+      flags: portableFlags(selectingFlags(work.found.target)),
       hasUndoCommand: hasUndoCommand(work),
       plan,
       data,

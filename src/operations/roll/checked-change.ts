@@ -11,7 +11,6 @@ import { DOWNTIME } from '../../change/restart/rollout.ts'
 import { startRefusal } from '../../change/restart/start-refusal.ts'
 import { votersIn } from '../../change/restart/view.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
-import type { Target } from '../../ensemble/inventory/target.ts'
 import type { Judgement } from '../../ensemble/judge-route.ts'
 import type { RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { type Change, type Refusal, refusedChange } from '../../support/change.ts'
@@ -43,10 +42,10 @@ export async function checkedChange(
   const findings = [
     ...found.findings,
     ...(kind.findings ?? []),
-    ...unfinished.flatMap((journal) => supersededFindings(journal, found.target)),
+    ...unfinished.flatMap((journal) => supersededFindings(journal)),
   ]
   // A member that another change is restarting must not be reported as down, so that change is named first.
-  const blocking = blockingChange(unfinished, found.target)
+  const blocking = blockingChange(unfinished)
   if (blocking !== null) return refusedChange(plan, blocking, findings)
 
   const startRefusals = membersToRestart.flatMap(
@@ -88,16 +87,16 @@ function ensembleRefusal(ids: readonly number[], { kind, flags, to, accept, obse
 }
 
 /** A new roll replaces an abandoned roll, but any other unfinished change blocks it. */
-function blockingChange(unfinished: readonly Journal[], { flags }: Target): Refusal | null {
+function blockingChange(unfinished: readonly Journal[]): Refusal | null {
   const other =
     unfinished.find((journal) => isInProgress(journal) === true) ?? unfinished.find(({ kind }) => kind !== 'roll')
-  return other === undefined ? null : { ...unfinishedRefusal(other, flags), counterexample: { journal: other.file } }
+  return other === undefined ? null : { ...unfinishedRefusal(other), counterexample: { journal: other.file } }
 }
 
-function supersededFindings(journal: Journal, { flags }: Target): readonly Finding[] {
+function supersededFindings(journal: Journal): readonly Finding[] {
   const { id, kind, startedAt, file } = journal
   if (kind !== 'roll' || isInProgress(journal) === true) return []
   const message = `this roll replaces an unfinished one that began ${startedAt} (${id})`
-  const remedy = `To continue that one instead: zkops roll resume${flags}`
+  const remedy = 'To continue that one instead: zkops roll resume'
   return [rollFinding('roll.unfinished', 'warning', message, { file, remedy })]
 }

@@ -27,7 +27,7 @@ export async function envOf(parts: Omit<BaseEnv, 'actions' | 'flags' | 'loggedCa
   // Accepted lint errors belong to one change of settings, so they are not repeated.
   const risks = accept.filter((risk) => !risk.startsWith('config.')).map((risk) => ` --accept ${risk}`)
   const execFlag = exec === undefined ? '' : ` --exec ${quoted(exec)}`
-  const flags = found.target.flags + execFlag + risks.join('')
+  const flags = execFlag + risks.join('')
   return { ...parts, actions, flags, loggedCause }
 }
 

@@ -24,8 +24,7 @@ export interface FailedStep {
 
 export const phaseOf = ({ n }: Attempt, { kind, steps }: RollWork): RollPhase => kind.phases[steps[n - 1]!.phase]!
 
-export const resumeAdvice = ({ found }: RollWork): string =>
-  `Once the cause is fixed, resume with: zkops roll resume${found.target.flags}`
+export const RESUME_ADVICE = 'Once the cause is fixed, resume with: zkops roll resume'
 
 /** Once a roll has begun, a failure is reported as a stop: `server.timeout` becomes `stopped.timeout`, for example. */
 export function stoppedBy(error: ZkopsError, attempt: Attempt | undefined, hint: string): Stopped {

@@ -6,7 +6,7 @@ import { lostSince } from '../../change/restart/rejoin-gate.ts'
 import type { RollView } from '../../change/restart/view.ts'
 import { CUT_OFF, CUT_OFF_HINT, isCutOff } from '../../ensemble/outage.ts'
 import { isCode, type ZkopsError } from '../../support/errors.ts'
-import { type FailedStep, type Failure, hintOf, phaseOf, resumeAdvice, stoppedBy } from './failed-step.ts'
+import { type FailedStep, type Failure, hintOf, phaseOf, RESUME_ADVICE, stoppedBy } from './failed-step.ts'
 import { rollBack } from './rollback.ts'
 import type { Attempt } from './step.ts'
 import { hasUndoCommand } from './undo.ts'
@@ -24,31 +24,26 @@ export async function handleFailure(
   const file = attempt === undefined ? undefined : phaseOf(attempt, work).replaced?.(attempt.member)
   const view = await work.observer.poll()
   // With downtime, a single server or container may be unreachable simply because it failed to start.
-  if (isCutOff(view.overview) && view.members.length > 1) return cutOffFailure(error, attempt, file, work)
+  if (isCutOff(view.overview) && view.members.length > 1) return cutOffFailure(error, attempt, file)
 
   const stop = (advice: string): Failure => ({ result: { stopped: stoppedBy(error, attempt, hintOf(error) + advice) } })
   const member = view.members.find(({ id }) => id === attempt?.member.id)
-  if (attempt === undefined || member === undefined) return stop(resumeAdvice(work))
+  if (attempt === undefined || member === undefined) return stop(RESUME_ADVICE)
 
   const failedStep: FailedStep = { error, attempt, member, view, file }
   const reversal = reversalOf(failedStep, work)
   const replacedNote = file === undefined ? '' : `The roll has replaced ${file.path} of ${member.name}. `
-  if (reversal === undefined || !rollbackMayHelp(failedStep, work)) return stop(replacedNote + resumeAdvice(work))
+  if (reversal === undefined || !rollbackMayHelp(failedStep, work)) return stop(replacedNote + RESUME_ADVICE)
   if (!work.rollback) return stop(replacedNote + manualRollbackAdvice(reversal, work))
   return rollBack(failedStep, reversal, work, journal)
 }
 
 /** No member can be reached from this machine, so their state is unknown and no rollback is tried. */
-function cutOffFailure(
-  error: ZkopsError,
-  attempt: Attempt | undefined,
-  file: ReplacedFile | undefined,
-  work: RollWork,
-): Failure {
+function cutOffFailure(error: ZkopsError, attempt: Attempt | undefined, file: ReplacedFile | undefined): Failure {
   const why = isCode(error, 'stopped.command', 'server.timeout') ? `${error.message}; ${CUT_OFF}` : CUT_OFF
   const restartNote = attempt === undefined ? '' : ` The restart of ${attempt.member.name} was begun.`
   const backupNote = file === undefined ? '' : ` Its ${file.path} was replaced; the old one is ${file.backup}.`
-  const hint = `${CUT_OFF_HINT}${restartNote}${backupNote} ${resumeAdvice(work)}`
+  const hint = `${CUT_OFF_HINT}${restartNote}${backupNote} ${RESUME_ADVICE}`
   return { result: { stopped: { ...stoppedBy(error, attempt, hint), code: 'stopped.unreachable', why } } }
 }
 
@@ -73,7 +68,7 @@ function rollbackMayHelp({ error, attempt, view }: FailedStep, work: RollWork): 
 function manualRollbackAdvice(reversal: Reversal, work: RollWork): string {
   // The undo of a TLS roll cannot run while a member is down.
   const canUndo = work.kind.kind !== 'roll tls' && hasUndoCommand(work)
-  return canUndo ? `To restore the old settings: ${work.plan.undo}` : `${reversal.manual} ${resumeAdvice(work)}`
+  return canUndo ? `To restore the old settings: ${work.plan.undo}` : `${reversal.manual} ${RESUME_ADVICE}`
 }
 
 /** Whether the new file may have prevented the member from starting. */

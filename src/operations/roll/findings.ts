@@ -15,7 +15,7 @@ export const ROLL_FINDINGS = {
     cause:
       'The data directory is unknown or unreadable. A voter that restarts without data can cause the loss of committed writes.',
     evidence: 'The members.',
-    remedy: 'Make sure that the exec of the member works, and can read the dataDir that zkops.yaml or zoo.cfg names.',
+    remedy: 'Make sure that the host of the member can be reached, and that its dataDir is readable.',
     source: 'zkops help replace-a-dead-disk',
   },
   'roll.preflight': {

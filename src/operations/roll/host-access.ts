@@ -2,8 +2,10 @@
 
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { entersContainer } from '../../ensemble/command-routes.ts'
-import { type MemberHost, memberHost, SUDO_EXEC } from '../../hosts/member-host.ts'
+import { type MemberHost, memberHost } from '../../hosts/member-host.ts'
 import { ownerLibrary } from '../../hosts/run-script.ts'
+import { GET_ROOT } from '../../support/advice.ts'
+import { capitalized } from '../../support/capitalized.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { call, quoted } from '../../support/shell-words.ts'
@@ -21,16 +23,16 @@ export async function readMemberFile(member: RollMember, file: string, env: Roll
   const failure = (cause: string, hint: string): ZkopsError =>
     new ZkopsError('stopped.command', `cannot read ${file} of ${member.name}: ${cause}`, { file, hint })
   if (bytes === 'missing') {
-    throw failure('no such file', 'Check the path, and that exec reaches the host or container of the server.')
+    throw failure('no such file', 'Check the path on the host or in the container of the server.')
   }
   const { exec } = env.actions.executor(actionMember(member), 'restart')
   throw failure('permission denied', `${accessAdvice(exec)}.`)
 }
 
-/** Advises the user how to give `exec` access to a file. */
+/** Advises the user how to get access to a file. */
 export function accessAdvice(exec: string | null): string {
-  if (!entersContainer(exec)) return `Run exec as the owner of the file or as root, for example "${SUDO_EXEC}"`
-  return "Give the container's user access to it, or run exec as its owner, as with docker exec --user"
+  if (!entersContainer(exec)) return capitalized(GET_ROOT)
+  return "Give the container's user access to it, or enter the container as its owner, as with docker exec --user"
 }
 
 /** Refuses a file that `write_file` of templates/exec/owner.sh could not replace. Throws the failures of `exec`. */

@@ -4,18 +4,18 @@
  */
 
 import { stat } from 'node:fs/promises'
-import { isIPv6 } from 'node:net'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { keysOf } from '../../config/file-membership.ts'
-import { isLocalHost, SUDO_EXEC } from '../../hosts/member-host.ts'
+import { isLocalHost } from '../../hosts/member-host.ts'
 import { locateMember, whyUnknown } from '../../hosts/survey/locate.ts'
 import { putFile } from '../../io/replace-file.ts'
 import { serverFiles } from '../../sandbox/files.ts'
+import { NEEDS_HOSTS } from '../../support/advice.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, readBounded } from '../../support/limits.ts'
 import { realPathForWrite } from '../../support/owner/control.ts'
-import { call, quoted } from '../../support/shell-words.ts'
+import { call } from '../../support/shell-words.ts'
 import { hostOf, readMemberFile } from './host-access.ts'
 import type { RollEnv } from './work.ts'
 
@@ -53,10 +53,7 @@ async function discoverConfigPath(member: RollMember, { actions, signal }: RollE
   const { exec, values } = actions.executor(actionMember(member), 'restart')
   const message = `the path of the zoo.cfg of server ${member.id} is unknown`
   if (exec === null && !isLocalHost(host)) {
-    const urlHost = isIPv6(host) ? `[${host}]` : host
-    throw new ZkopsError('usage', `${message}: the inventory has no exec`, {
-      hint: `Set exec in zkops.yaml, such as "${SUDO_EXEC}" or "exec: kubectl exec -i {pod} -- sh -c". To create that file, run: zkops init ${quoted(`ssh://${urlHost}`)} --sudo`,
-    })
+    throw new ZkopsError('usage', `${message}: there is no access to its host`, { hint: NEEDS_HOSTS })
   }
   const { config, survey } = await locateMember({ ...values, exec, ports: { client, secure } }, { signal })
   if (config !== null) return config

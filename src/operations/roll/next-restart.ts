@@ -78,7 +78,7 @@ async function waitForGates(work: RollWork, dueSteps: readonly RollStep[]): Prom
     if (member !== undefined && why === undefined) return { member, view }
     if (clock.now() - waitStartMs > GATE_WAIT_MS) {
       throw new ZkopsError('refused.blocked', `cannot restart ${member?.name ?? 'the next member'}: ${why}`, {
-        hint: `Check the ensemble (zkops ensemble status${work.found.target.flags}).`,
+        hint: 'Check the ensemble (zkops ensemble status).',
       })
     }
     await clock.sleep(POLL_MS, signal)

@@ -98,7 +98,7 @@ function repairAdvice(
   const repair = mayBeBadEdit
     ? 'Check the server.N entries in the changed zoo.cfg and the network'
     : 'Repair the network'
-  return `${repair} first (zkops health network${roll.found.target.flags})`
+  return `${repair} first (zkops health network)`
 }
 
 /** Probes what the restart of `member` needs, which for a leader is every path. Throws `refused.*`. */
@@ -116,7 +116,7 @@ export async function requirePaths(
   const faults = relevantFaults(report, [member.id])
   if (faults.length === 0 || roll.accept.includes(BLOCKED_PATH)) return
   throw new ZkopsError('refused.blocked-path', `cannot restart ${member.name}: ${faultsText(faults)}`, {
-    hint: `Repair the network (zkops health network${roll.found.target.flags}), or pass --accept ${BLOCKED_PATH}.`,
+    hint: `Repair the network (zkops health network), or pass --accept ${BLOCKED_PATH}.`,
   })
 }
 

@@ -67,7 +67,7 @@ function requireAnswer(view: RollView, target: Target, options: RollOptions): vo
   // The undo of a failed roll has to start an only server that is down.
   const startsSoleServer = view.members.length === 1 && options.accept?.includes(DOWNTIME) && !isCutOff(view.overview)
   if (view.members.every(({ answer }) => answer === null) && !startsSoleServer) {
-    throw noAnswerError(targetName(target), view.overview, target.flags)
+    throw noAnswerError(targetName(target), view.overview)
   }
 }
 

@@ -11,7 +11,7 @@ import { restartAgain } from '../../change/restart/restart-again.ts'
 import { DOWNTIME } from '../../change/restart/rollout.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { type FailedStep, type Failure, hintOf, phaseOf, resumeAdvice, stoppedBy } from './failed-step.ts'
+import { type FailedStep, type Failure, hintOf, phaseOf, RESUME_ADVICE, stoppedBy } from './failed-step.ts'
 import { surveyMembers } from './member-facts.ts'
 import { requirePreflight } from './preflight.ts'
 import { restartKind } from './restart.ts'
@@ -35,7 +35,7 @@ export async function rollBack(
     if (!(failure instanceof ZkopsError)) throw failure
     const advice = hintOf(failure) === cause ? '' : hintOf(failure)
     const next = unfinishedRollbackAdvice(member, reversal, rollback)
-    const hint = `${cause}The rollback failed: ${failure.message}. ${advice}${next} ${resumeAdvice(work)}`
+    const hint = `${cause}The rollback failed: ${failure.message}. ${advice}${next} ${RESUME_ADVICE}`
     return { result: { stopped: stoppedBy(error, attempt, hint), rollback } }
   }
 

@@ -8,7 +8,6 @@ import { loadMember } from '../../config/files/load.ts'
 import { settingOf } from '../../config/member.ts'
 import { configuredStores, filesOfStore } from '../../config/security/configured-stores.ts'
 import { MAKE_READABLE } from '../../config/security/store.ts'
-import { withFlags } from '../../config/security/verdict.ts'
 import type { Judgement } from '../../ensemble/judge-route.ts'
 import { judgeStoresOnDisk, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
@@ -50,7 +49,7 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
   if (fault) {
     const stores = evidence.find(({ id }) => id === fault.member)?.disk?.stores ?? []
     const hasWrongPassword = stores.some(({ verdict }) => verdict.answer === 'no' && verdict.fault === 'password')
-    const sentences = [fault.message, withFlags(fault.remedy ?? '', env.flags), hasWrongPassword ? PASSWORD_FLAGS : '']
+    const sentences = [fault.message, fault.remedy ?? '', hasWrongPassword ? PASSWORD_FLAGS : '']
     return refuse(sentences.filter(Boolean).join('. '), fault.member)
   }
   for (const { id, disk } of evidence) {

@@ -28,14 +28,14 @@ function softenIfAssumed(finding: Finding, { properties }: Runtime): Finding {
 }
 
 /** Reports each change once. If a member reports no release, `from` is assumed, and only its settings are compared. */
-export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags: string): readonly Finding[] {
+export function upgradeChanges(runtimes: readonly Runtime[], to: Release): readonly Finding[] {
   const changes = runtimes.flatMap((runtime) =>
     changesBetween(runtime.from, to, (key) => settingValue(runtime, key))
       .filter(({ key }) => key !== undefined || releaseOf(runtime.member.version ?? '') !== undefined)
       .map((finding) => ({ ...runtime, finding: softenIfAssumed(finding, runtime) })),
   )
   const groups = groupBy(changes, ({ finding }) => finding.severity + finding.message)
-  const findings = [...groups.values()].map((group) => findingForMembers(group[0]!.finding, group, flags))
+  const findings = [...groups.values()].map((group) => findingForMembers(group[0]!.finding, group))
   return [...findings, ...uncheckedCompressionFindings(runtimes, to)]
 }
 
@@ -43,7 +43,7 @@ export function upgradeChanges(runtimes: readonly Runtime[], to: Release, flags:
  * Extends a finding about a setting with the affected members. If `evidence.set` proposes a value, the remedy also gets
  * the command that sets it.
  */
-function findingForMembers(finding: Finding, runtimes: readonly Runtime[], flags: string): Finding {
+function findingForMembers(finding: Finding, runtimes: readonly Runtime[]): Finding {
   const { key, message, evidence, ...otherFields } = finding
   if (key === undefined) return finding
 
@@ -53,7 +53,7 @@ function findingForMembers(finding: Finding, runtimes: readonly Runtime[], flags
     evidence: { ...evidence, key, members: runtimes.map(({ member }) => member.id) },
   }
   if (evidence?.set === undefined) return extendedFinding
-  const command = `zkops roll config --set ${quoted(String(evidence.set))}${flags}`
+  const command = `zkops roll config --set ${quoted(String(evidence.set))}`
   return { ...extendedFinding, remedy: `${finding.remedy} First run: ${command}` }
 }
 

@@ -34,7 +34,7 @@ export async function judgeUpgrade(
   const runtimes = await runtimesOf(pendingMembers, env)
   const runtimesWithRelease = runtimes.map((runtime) => ({ ...runtime, from: assumedRelease(runtime.member, env) }))
   // The remedies get only the target's flags, because the --exec of an upgrade would install the release again.
-  const changeFindings = upgradeChanges(runtimesWithRelease, release, env.found.target.flags)
+  const changeFindings = upgradeChanges(runtimesWithRelease, release)
   const javaJudgement = checkJava(runtimes, release, env.accept)
   const runningMembers = runtimes.map(({ member, compresses }) => ({ ...member, compresses }))
   const dataJudgement = await checkDirectories(pendingMembers, release, env, progress)

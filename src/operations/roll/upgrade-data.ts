@@ -1,7 +1,7 @@
 /* Checks whether the target release of `roll upgrade` would start on the members' data directories. */
 
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
-import { hasInventory, targetFlags } from '../../config/inventory/target.ts'
+import { hasInventory } from '../../config/inventory/target.ts'
 import type { Release } from '../../config/release.ts'
 import type { Judgement } from '../../ensemble/judge-route.ts'
 import { nameList } from '../../ensemble/network/model.ts'
@@ -64,8 +64,7 @@ function remoteDataFinding(
     rollFinding('roll.data-not-seen', 'info', message, { member: soleMemberId, remedy })
   // If every server has an exec, the doctor can run from this machine. That is preferred: a container has no zkops.
   if (hasInventory(target) && target.servers.every(({ exec }) => exec !== null)) {
-    const inventory = target.source.kind === 'inventory' ? target.source.file : undefined
-    const flags = `--zookeeper ${to.name}${targetFlags({ ...target.selector, inventory })}`
+    const flags = `--zookeeper ${to.name}`
     return finding(`Run ${members.map(({ id }) => `zkops data doctor --member ${id} ${flags}`).join('; ')}`)
   }
   const instructions = [...membersByCommand].map(([command, group]) => `on ${namesOf(group)}: ${command}`)

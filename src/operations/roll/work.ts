@@ -36,7 +36,7 @@ export interface RollOptions {
 /** The context from which a kind of roll is built. */
 export interface RollEnv extends RestartEnv {
   readonly members: readonly RollMember[]
-  /** The flags that repeat this roll's ensemble and options in suggested commands. */
+  /** The flags that repeat this roll's --exec and accepted risks in suggested commands. */
   readonly flags: string
 }
 

@@ -66,7 +66,7 @@ export async function planDirectCreate(connection: Connection, options: DirectOp
       stepsDone: 1,
       verified: [check],
       journal: null,
-      undo: `zkops znode rm ${quoted(createdPath)}${target.flags}`,
+      undo: `zkops znode rm ${quoted(createdPath)}`,
     }
   }
   return {

@@ -44,7 +44,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   const earlierUndo = undoneBy(change, recorded.journals)
   if (earlierUndo !== undefined) {
     options.notify(
-      `Change ${id} was already undone by ${earlierUndo.id}. To choose another, run: zkops znode undo --list${baseConnection.target.flags}`,
+      `Change ${id} was already undone by ${earlierUndo.id}. To choose another, run: zkops znode undo --list`,
     )
     return prepare(planning, { base: { ...base, undoneBy: earlierUndo.id } })
   }

@@ -3,6 +3,7 @@
  * are only counted, with one instruction that would enable more of them.
  */
 
+import { GET_HOSTS, GET_ROOT } from '../../support/advice.ts'
 import { hasReason, reasonText } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
 import { hiddenText } from './findings.ts'
@@ -10,12 +11,12 @@ import type { Style } from './style.ts'
 
 /** Each entry has an instruction and the gaps that it closes. Only the first entry that applies is shown. */
 const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
-  ['set exec in zkops.yaml', 'noHost', 'noExec', 'noFiles'],
+  [GET_HOSTS, 'noHost', 'noExec', 'noFiles'],
   ['set config in zkops.yaml', 'noConfig'],
   ['pass the recovery directory', 'noRecovery'],
   ['add mntr and conf to 4lw.commands.whitelist', 'noLeader', 'noMembership', 'noListInUse', 'noUptime'],
-  ["let exec run as the server's user", 'noUser', 'noProcess', 'noEnvironment'],
-  ['enable the AdminServer or set its port in zkops.yaml', 'noAdmin', 'noVotes'],
+  [GET_ROOT, 'noUser', 'noProcess', 'noEnvironment'],
+  ['enable the AdminServer', 'noAdmin', 'noVotes'],
   ['install bash or nc on the members', 'noProbe'],
 ]
 
@@ -37,5 +38,5 @@ export function countsText(counts: readonly string[], gaps: readonly string[], s
   const parts = [...counts]
   if (gaps.length > 0) parts.push(`${gaps.length} not checked`)
   const summary = parts.join(', ')
-  return hiddenText(step === undefined ? summary : `${summary}; to check more, ${step}`, style)
+  return hiddenText(step === undefined ? summary : `${summary}; to check more, ${style.advice(step)}`, style)
 }

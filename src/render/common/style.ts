@@ -9,11 +9,13 @@ export interface Style {
   readonly unicode: boolean
   /** Set by --verbose. Without it, notes and passed checks are counted, and repeated lines are grouped. */
   readonly verbose: boolean
+  /** Completes advice that the renderer writes itself. That of a result is complete already. */
+  advice(text: string): string
 }
 
 export function createStyle(options: { color: boolean; unicode: boolean; verbose?: boolean }): Style {
   const { color, unicode, verbose = false } = options
-  return { color: new Chalk({ level: color ? 1 : 0 }), unicode, verbose }
+  return { color: new Chalk({ level: color ? 1 : 0 }), unicode, verbose, advice: (text) => text }
 }
 
 /**

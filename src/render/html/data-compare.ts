@@ -3,6 +3,7 @@
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { CompareDataResult } from '../../operations/data/compare.ts'
 import { hex64 } from '../../support/bigint.ts'
+import { capitalized } from '../../support/capitalized.ts'
 import { countText } from '../common/amounts.ts'
 import { dataText } from '../data/compare.ts'
 import { historyChart } from './history-chart.ts'
@@ -48,7 +49,7 @@ function verdictOf({ verdict, data }: CompareDataResult): Page['verdict'] {
   if (data.verdict === 'different' && !logsConflict) {
     return { tone: 'bad', label: 'Different.', sentence: 'The trees differ, although the logs do not conflict.' }
   }
-  return { ...VERDICTS[verdict], label: `${verdict[0]!.toUpperCase()}${verdict.slice(1)}.` }
+  return { ...VERDICTS[verdict], label: `${capitalized(verdict)}.` }
 }
 
 function figuresOf({ directories, common, firstDifference }: CompareDataResult): readonly Figure[] {

@@ -21,7 +21,7 @@ const UNDECIDED = 'it is unknown which member is right'
 
 export function differenceFindings(comparison: MemberComparison, target: Target): readonly Finding[] {
   const { members, verdict } = comparison
-  const advice = keepDataAdvice(comparison, target)
+  const advice = keepDataAdvice(comparison)
   const findings = members
     .filter((member) => verdict.divergent.includes(memberKey(member)))
     .filter((member) => !differsOnlyByFaults(comparison, memberKey(member)))

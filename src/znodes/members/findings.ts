@@ -8,7 +8,7 @@ import type { MemberComparison } from './compare.ts'
 import { znodesText } from './difference-evidence.ts'
 import { differenceFindings } from './difference-findings.ts'
 import { inconclusiveFindings } from './inconclusive-findings.ts'
-import { treesCommand } from './remedies.ts'
+import { TREES_COMMAND } from './remedies.ts'
 
 const finding = findingFactory(DIVERGENCE_FINDINGS)
 
@@ -16,10 +16,8 @@ const finding = findingFactory(DIVERGENCE_FINDINGS)
 export function dataFindings(comparison: MemberComparison, target: Target): readonly Finding[] {
   const { verdict } = comparison
   const differences = verdict.verdict === 'different' ? differenceFindings(comparison, target) : []
-  const uncertainties = verdict.unverified.flatMap((uncertainty) =>
-    inconclusiveFindings(uncertainty, comparison, target),
-  )
-  return [...unservableFindings(comparison), ...differences, ...unreadFindings(comparison, target), ...uncertainties]
+  const uncertainties = verdict.unverified.flatMap((uncertainty) => inconclusiveFindings(uncertainty, comparison))
+  return [...unservableFindings(comparison), ...differences, ...unreadFindings(comparison), ...uncertainties]
 }
 
 function unservableFindings({ members, trees, verdict }: MemberComparison): readonly Finding[] {
@@ -35,7 +33,7 @@ function unservableFindings({ members, trees, verdict }: MemberComparison): read
 }
 
 /** Reports the znodes that could not be read. Equal digests cover them, except for their ACLs. */
-function unreadFindings({ trees, verdict }: MemberComparison, target: Target): readonly Finding[] {
+function unreadFindings({ trees, verdict }: MemberComparison): readonly Finding[] {
   const isSame = verdict.verdict === 'same'
   if (trees !== null && trees.unreadable.count > 0) {
     const { count, first } = trees.unreadable
@@ -50,7 +48,7 @@ function unreadFindings({ trees, verdict }: MemberComparison, target: Target): r
   const message = `the digests are equal, but omit ACLs; ${failureTexts[0] ?? 'the tree is too large to be read by default'}`
   const details = {
     evidence: { failures: failureTexts },
-    remedy: `Compare the znodes themselves: ${treesCommand(target)}`,
+    remedy: `Compare the znodes themselves: ${TREES_COMMAND}`,
   }
   return [finding('divergence.acls-not-compared', 'info', message, details)]
 }

@@ -8,7 +8,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { LIMITS } from '../../support/plan-phrases.ts'
 import { compareMembers, type MemberComparison } from './compare.ts'
 import { dataFindings } from './findings.ts'
-import { treesCommand } from './remedies.ts'
+import { TREES_COMMAND } from './remedies.ts'
 
 export interface DataRequest {
   readonly target: Target
@@ -63,6 +63,6 @@ export function checkResultFor(
     leaving.length > 0 &&
     leaving.every((id) => differing.includes(id)) &&
     !joiningOrPromoted.some((id) => differing.includes(id))
-  const detail = `${firstFinding!.message}. To compare the znodes, run "${treesCommand(target)}"`
+  const detail = `${firstFinding!.message}. To compare the znodes, run "${TREES_COMMAND}"`
   return { answer: 'no', detail, differing, resolvesDivergence }
 }

@@ -1,20 +1,18 @@
 /* Explains why the data of a member could not be verified, although no difference was found. */
 
-import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey, memberName } from '../../ensemble/overview.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { type Finding, findingFactory } from '../../support/finding.ts'
 import type { MemberEvidence, UnverifiedMember } from '../../tree/verdict/verdict.ts'
 import { DIVERGENCE_FINDINGS } from './catalogue.ts'
 import type { MemberComparison } from './compare.ts'
-import { treesCommand } from './remedies.ts'
+import { TREES_COMMAND } from './remedies.ts'
 
 const finding = findingFactory(DIVERGENCE_FINDINGS)
 
 export function inconclusiveFindings(
   { member: name, reason }: UnverifiedMember,
   comparison: MemberComparison,
-  target: Target,
 ): readonly Finding[] {
   const { members, evidence } = comparison
   const index = evidence.findIndex((sample) => sample.name === name)
@@ -28,7 +26,7 @@ export function inconclusiveFindings(
     return [finding('divergence.not-compared', 'warning', message, { member: name, remedy })]
   }
 
-  const remedy = remedyFor(member, comparison, target)
+  const remedy = remedyFor(member, comparison)
   const mismatches = memberEvidence.mismatches ?? 0
   if (mismatches > 0) {
     const message = `${memberName(member)} has counted ${mismatches} digest mismatches, so its data may differ`
@@ -48,10 +46,10 @@ function isExplainedByUnreadZnodes(member: ObservedMember, name: string, { trees
   return wasRead && (trees.unreadable.count > 0 || trees.unservable.size > 0)
 }
 
-function remedyFor(member: ObservedMember, { trees }: MemberComparison, target: Target): string {
+function remedyFor(member: ObservedMember, { trees }: MemberComparison): string {
   const hasFailed = member.answer === null || trees?.failures.has(member)
-  if (hasFailed) return `Check that the member is serving and reachable: zkops ensemble status${target.flags}`
-  return `Compare the znodes themselves: ${treesCommand(target)}`
+  if (hasFailed) return 'Check that the member is serving and reachable: zkops ensemble status'
+  return `Compare the znodes themselves: ${TREES_COMMAND}`
 }
 
 function whyUnchecked({ mismatches }: MemberEvidence): string {

@@ -9,7 +9,7 @@ import { memberKey, memberName } from '../../ensemble/overview.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import type { MemberComparison } from './compare.ts'
 
-export const treesCommand = ({ flags }: Target): string => `zkops ensemble divergence --trees${flags}`
+export const TREES_COMMAND = 'zkops ensemble divergence --trees'
 
 export const isFullComparison = ({ trees }: MemberComparison): boolean => trees?.path === '/' && trees.evidence.complete
 
@@ -26,11 +26,11 @@ export function memberRemedy(member: ObservedMember, comparison: MemberCompariso
   if (onlyLacksZnodes) {
     return `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
   }
-  return keepDataAdvice(comparison, target)
+  return keepDataAdvice(comparison)
 }
 
-export function keepDataAdvice(comparison: MemberComparison, target: Target): string {
+export function keepDataAdvice(comparison: MemberComparison): string {
   return isFullComparison(comparison)
     ? 'Keep the data of every member. Save the znodes that only some members have, then decide which history to keep: see "zkops help ensembles".'
-    : `Keep the data of every member until all znodes are compared: ${treesCommand(target)}`
+    : `Keep the data of every member until all znodes are compared: ${TREES_COMMAND}`
 }

@@ -7,6 +7,7 @@ import type { LiveContext } from '../../../ensemble/session.ts'
 import { isLocalHost } from '../../../hosts/member-host.ts'
 import type { DefaultSource } from '../../../input/open.ts'
 import { idOf, stateOf } from '../../../net/observe/model.ts'
+import { GET_HOSTS } from '../../../support/advice.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { fromAdmin, fromAdminAddress } from './admin.ts'
 import { chooseSource } from './choose.ts'
@@ -64,7 +65,7 @@ async function fromEnsemble(options: SourceOptions, context: LiveContext): Promi
   const adminServer = candidates.find(({ ports }) => typeof ports.admin === 'number')
   if (adminServer === undefined) {
     throw noSourceError(
-      `cannot reach the data of ${target.ensemble ?? 'the ensemble'}: its servers have no exec and no ports.admin`,
+      `cannot reach the data of ${target.ensemble ?? 'the ensemble'}: there is no access to its hosts, and no known AdminServer`,
     )
   }
   return fromAdmin(
@@ -82,7 +83,7 @@ function hasReadableFiles({ exec, host, dataDir, config }: InventoryServer): boo
 function noSourceError(message: string, missing?: 'argument'): ZkopsError {
   return new ZkopsError('usage', message, {
     missing,
-    hint: 'Pass a data directory, --connect ssh://HOST or --admin host:port, or set exec for the ensemble in zkops.yaml.',
+    hint: `Pass a data directory or --admin host:port, or ${GET_HOSTS}.`,
   })
 }
 

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { createWriteChange, type Draft, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import type { SiteFile } from '../../../change/install/stage.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
-import { clientAddresses } from '../../../config/inventory/target.ts'
+import { clientAddresses, selectingFlags } from '../../../config/inventory/target.ts'
 import { membershipLines } from '../../../config/joiner/joiner.ts'
 import { type Member, settingOf } from '../../../config/member.ts'
 import { releaseFor } from '../../../config/release.ts'
@@ -130,7 +130,7 @@ function draftsOf(files: readonly SiteFile[], directory: string, source: Source)
 function reconfigAddFlags(sourceMember: Member, target: Target | undefined): string {
   const hasLogin = target?.auth != null || target?.sasl != null
   const login = hasLogin ? '' : superuserFlag(sourceMember)
-  if (target !== undefined) return `${target.flags}${login}`
+  if (target !== undefined) return selectingFlags(target) + login
   const addresses = clientAddresses(serversOf(sourceMember.ensemble, memberDefaults(sourceMember)), false).map(hostPort)
   if (addresses.length === 0) return login
   return ` --connect ${quoted([...new Set(addresses)].join(','))}${login}`

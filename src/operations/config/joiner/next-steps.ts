@@ -23,7 +23,7 @@ export function nextSteps(
   const mode = line.role === 'observer' ? 'follower or observer' : 'follower'
   const server = listed.includes(id) ? `server.${id}` : `'server.${id}=${value}'`
   return [
-    `On ${host}, install Java and the members' ZooKeeper release ${home}. Open the quorum and election ports (${quorumPort} and ${electionPort}) between ${host} and every member, in both directions. With exec in zkops.yaml, the last command with --install does all further steps.`,
+    `On ${host}, install Java and the members' ZooKeeper release ${home}. Open the quorum and election ports (${quorumPort} and ${electionPort}) between ${host} and every member, in both directions. With access to the hosts, the last command with --install does all further steps.`,
     `Install and start server.${id}: ${installCommand({ directory, host, unit })}`,
     `Wait until srvr reports Mode: ${mode}. Do not restart the server before it is added: it adopts the ensemble's configuration, which does not list it yet. If you must, stop it and run install.sh again.`,
     `Add it: zkops reconfig add ${server}${line.client === null ? ' --accept no-client-part' : ''}${flags}`,

@@ -30,6 +30,8 @@ type ReadFailure = string
 
 export const isReadFailure = (result: Source | ReadFailure): result is ReadFailure => typeof result === 'string'
 
+export const NO_READABLE_MEMBER = 'there is no access to the zoo.cfg of a running member'
+
 /** Reads the files of the first of these members whose executor works. Otherwise returns the reason. */
 export async function inventorySource(
   target: Target,
@@ -38,7 +40,7 @@ export async function inventorySource(
 ): Promise<Source | ReadFailure> {
   const { isLocalHost } = await import('../../../hosts/member-host.ts')
   const { configPathOf } = await import('../../../hosts/survey/locate.ts')
-  let problem = 'the inventory has no "config" and "exec" for a running member'
+  let problem = NO_READABLE_MEMBER
   for (const server of target.servers.filter(({ id }) => ids.includes(id))) {
     const config = await configPathOf(server, signal)
     if (config === null || (server.exec === null && !isLocalHost(server.host))) continue

@@ -3,11 +3,11 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
-import { selectorOf, targetFlags } from '../../../config/inventory/target.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { openMember } from '../../../input/common-steps.ts'
 import type { MemberLocation } from '../../../input/member/open.ts'
 import type { MemberOptions } from '../../../input/open.ts'
+import { NEEDS_ROOT } from '../../../support/advice.ts'
 import { ignoreKinds } from '../../../support/errors.ts'
 import { warn } from '../../../support/warn.ts'
 
@@ -21,9 +21,7 @@ export async function copyToExamine(request: MemberOptions, directory: string | 
     const { completeCopy } = await import('../../../input/member/bundles.ts')
     const { files } = await completeCopy(member, request.signal)
     if (files.manifests.size === 0 && files.denied.some((path) => undoDirectory.endsWith(path))) {
-      warn(
-        `cannot read ${undoDirectory}, so an interrupted repair is not detected. Run exec as the server's user or as root.`,
-      )
+      warn(`cannot read ${undoDirectory}, so an interrupted repair is not detected. ${NEEDS_ROOT}`)
     }
   }
   return copyOptions(member)
@@ -48,6 +46,5 @@ export async function memberToExamine(request: MemberOptions, directory: string 
     .catch(ignoreKinds('usage', 'input'))
   const copy = (await copyToExamine(request, directory))!
   const evidence = evidenceOf(id, reply ?? null, copy.remote.survey)
-  const { given } = await target.hosts()
-  return { ...copy, running: { evidence, flags: `${targetFlags(selectorOf(given))} --member ${id}` } }
+  return { ...copy, running: { evidence, flags: ` --member ${id}` } }
 }

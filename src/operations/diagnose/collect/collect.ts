@@ -9,10 +9,10 @@ import { accessSync, constants, lstatSync, readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
-import { SUDO_EXEC } from '../../../hosts/member-host.ts'
 import { putOwnFile } from '../../../io/replace-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import type { Limits } from '../../../net/remote/capture.ts'
+import { NEEDS_HOSTS } from '../../../support/advice.ts'
 import { DAY_MS } from '../../../support/duration.ts'
 import { fileError, ZkopsError } from '../../../support/errors.ts'
 import { registerTemporaryName } from '../../../support/extracted-archives.ts'
@@ -146,10 +146,7 @@ function livenessOf(
 /** Returns the ensemble's name. Throws `usage` if it has none, or if no member can be collected from. */
 function requireCollectableEnsemble({ ensemble, servers }: Target): string {
   if (ensemble !== null && servers.some(canCollect)) return ensemble
-  const requirement = servers.length === 0 ? 'lists its servers' : 'sets exec'
-  throw new ZkopsError('usage', `--collect requires an ensemble in zkops.yaml that ${requirement}`, {
-    hint: `Pass --connect ssh://HOST, docker://NAME or kubectl://POD. Or list the servers in the inventory, add a line such as "${SUDO_EXEC}", and pass --ensemble. See zkops help collect.`,
-  })
+  throw new ZkopsError('usage', "--collect requires access to the members' hosts", { hint: NEEDS_HOSTS })
 }
 
 function findInHealthCheck(server: TargetServer, { members }: LiveCheck): LiveCheck['members'][number] | undefined {

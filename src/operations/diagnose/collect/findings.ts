@@ -30,7 +30,7 @@ export const COLLECT_FINDINGS = {
     summary: 'The logs or files of a member could not be collected.',
     cause: 'The host is unreachable, exec fails or lacks permission, or the logs are in an unusual location.',
     evidence: 'The error of exec, or the file that could not be read.',
-    remedy: 'Check that the host is up and that exec works without a prompt, as a user who can read the logs.',
+    remedy: 'Check that the host is up and that a login works without a prompt, as a user who can read the logs.',
     source: 'zkops help collect',
   },
   'diagnose.not-running': {

@@ -37,7 +37,7 @@ const MAX_NUMBER_BYTES = 64
 const MAX_NAME_LENGTH = 100
 /** A special character, a leading dot or hyphen, or an empty name. */
 const UNSAFE_IN_NAME = /[^\w.-]|^\W|^$/g
-const NO_EXEC: CollectionProblem = { kind: 'no-exec', message: 'the inventory has no exec' }
+const NO_EXEC: CollectionProblem = { kind: 'no-exec', message: 'it is on another host' }
 const NO_LOG: CollectionProblem = { kind: 'no-log', message: 'no log was found' }
 
 export function canCollect({ exec, host }: TargetServer): boolean {

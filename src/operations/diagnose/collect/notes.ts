@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { POD_PERMISSIONS } from '../../../net/platform/model.ts'
 import { numberedName } from '../../../serverlog/member-names.ts'
+import { NEEDS_HOSTS, NEEDS_ROOT } from '../../../support/advice.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { incomplete } from '../inputs.ts'
@@ -17,17 +18,14 @@ import type { CollectedMember } from './result.ts'
 const REMEDIES: ReadonlyMap<ProblemKind, string> = new Map([
   [
     'no-log',
-    "Set logs in the inventory (zkops help collect), or pass an earlier --since. Debian's package logs nothing until slf4j-log4j12.jar and log4j-1.2.jar are in the CLASSPATH of conf/environment.",
+    "Set logs in zkops.yaml (zkops help collect), or pass an earlier --since. Debian's package logs nothing until slf4j-log4j12.jar and log4j-1.2.jar are in the CLASSPATH of conf/environment.",
   ],
-  ['no-record', 'Check what this source contains, and set logs in the inventory (zkops help collect).'],
+  ['no-record', 'Check what this source contains, and set logs in zkops.yaml (zkops help collect).'],
   ['wrong-config', 'Check exec and config of this server in the inventory.'],
-  [
-    'denied',
-    'Pass --sudo. In zkops.yaml, use an exec that can read the files, such as "ssh {host} sudo -n sh -c {command}".',
-  ],
+  ['denied', NEEDS_ROOT],
   ['log-disk-full', 'Free space on that disk. Faults since it filled up were not logged.'],
   ['log-owner', "Make the server's user the owner of the file. The server opens it at its next start."],
-  ['no-exec', 'Set exec for this server in the inventory.'],
+  ['no-exec', NEEDS_HOSTS],
   ['forbidden', POD_PERMISSIONS],
   ['quoting', 'For ssh, use "exec: ssh {host}" or "exec: ssh {host} sudo -n sh -c {command}".'],
   ['log-limit', 'Pass a later --since, or a longer --timeout.'],

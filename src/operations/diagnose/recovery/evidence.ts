@@ -1,5 +1,6 @@
 /* What the recovery is planned from, arranged by member. Pure. */
 
+import type { Target } from '../../../config/inventory/target.ts'
 import { type CommandTarget, memberCommand } from '../../../ensemble/member-command.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { containerOf } from '../../../net/platform/container.ts'
@@ -35,7 +36,7 @@ export interface Evidence {
   /** The flags that select the bundle's ensemble in an inventory, without credentials. Undefined without a bundle. */
   readonly bundleFlags: string | undefined
   /** The ensemble that was queried. It is also `collected` if its hosts were read in this run. */
-  readonly target: CommandTarget | undefined
+  readonly target: Pick<Target, 'servers' | 'given' | 'selector'> | undefined
   readonly collected: CommandTarget | undefined
 }
 

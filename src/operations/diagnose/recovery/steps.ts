@@ -1,6 +1,7 @@
 /* Builds recovery steps: a command if this machine can reach the member, and otherwise instructions for its host. */
 
 import { basename } from 'node:path'
+import { selectingFlags } from '../../../config/inventory/target.ts'
 import { memberCommand } from '../../../ensemble/member-command.ts'
 import { forbidsStop } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
@@ -78,7 +79,7 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   const files = quoted(logged?.config?.startsWith('/') ? logged.config : 'zoo.cfg')
   const text = onHost
     .replaceAll('FILES', () => files)
-    .replace(' PEERS', () => target?.flags ?? ' --connect LEADER:PORT')
+    .replace(' PEERS', () => (target ? selectingFlags(target) : ' --connect LEADER:PORT'))
   return { why, manual: `On ${hostOf(member)}, ${text}.` }
 }
 
@@ -97,7 +98,7 @@ export const startOrderStep: Step = {
 export function ensembleStep(command: string, why: string, { target, bundleFlags }: Evidence): Step {
   if (target !== undefined) {
     // A comparison reads the files on the hosts, so it needs the inventory rather than the client addresses.
-    const flags = command === 'data compare' ? bundleFlags : target.flags
+    const flags = command === 'data compare' ? bundleFlags : ''
     return { why, command: `zkops ${command}${flags}` }
   }
   if (bundleFlags === undefined) return { why, manual: `Run "zkops ${command}" with --connect or --ensemble.` }

@@ -5,11 +5,11 @@ import { type FindingCatalogue, findingFactory } from '../../../support/finding.
 
 /** The remedies that have a live command. */
 export const CANARY_REMEDIES: Readonly<Record<string, Remedy>> = {
-  'canary.failed': ({ live }) =>
-    `Clients of this member and of the reading member are affected too. Check their logs and disks, and run: ${live('health check')}`,
+  'canary.failed':
+    'Clients of this member and of the reading member are affected too. Check their logs and disks, and run: zkops health check',
   'canary.not-serving': ({ askDiagnose }) => askDiagnose,
-  'canary.slow': ({ live }) =>
-    `Slow creates and deletes suggest a slow disk, or packet loss between members. To see where requests wait, run: ${live('ensemble pipeline')}`,
+  'canary.slow':
+    'Slow creates and deletes suggest a slow disk, or packet loss between members. To see where requests wait, run: zkops ensemble pipeline',
 }
 
 export const CANARY_FINDINGS = {
@@ -63,7 +63,7 @@ export const CANARY_FINDINGS = {
     summary: 'A member is up, but was not tested because the TLS settings do not match its client port.',
     cause: 'Missing or superfluous TLS flags, the wrong CA or host name, or a missing or rejected client certificate.',
     evidence: 'The response of the port to a TLS handshake and to a plaintext query.',
-    remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
+    remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or the settings that they stand for.',
     source: 'secureClientPort and ssl.clientAuth of the server',
   },
   'canary.unreachable': {

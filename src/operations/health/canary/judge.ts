@@ -32,8 +32,8 @@ export function failureFinding({ member, reader, failure }: TrialResult): readon
 export const liveRemedyOf = ({ code, evidence }: Finding): Remedy | undefined =>
   evidence?.code === 'server.session-closed-require-sasl' ? LOGIN_REMEDY : CANARY_REMEDIES[code]
 
-const LOGIN_REMEDY: Remedy = ({ live }) =>
-  `The server requires a login. Pass --jaas for SASL; --auth-user helps only if enforce.auth.schemes allows digest. To check the ensemble without a login, run: ${live('health check')}`
+const LOGIN_REMEDY: Remedy =
+  'The server requires a login. Pass --jaas for SASL; --auth-user helps only if enforce.auth.schemes allows digest. To check the ensemble without a login, run: zkops health check'
 
 /** The AdminServer shows that the member serves, but its client port cannot be used from this host. */
 function isClientPortBlocked({ answer }: TrialResult['member'], { step, error }: TrialFailure): boolean {

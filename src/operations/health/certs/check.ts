@@ -112,7 +112,6 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     given,
     release,
     caller,
-    flags: target?.flags,
     now,
     unchecked: idsWithUnprobedPeerPorts,
   })

@@ -127,7 +127,7 @@ export const CERTS_FINDINGS = {
     summary: 'No certificates were found.',
     cause: 'No port is known to use TLS, and no configuration names a key or trust store.',
     evidence: 'None.',
-    remedy: 'Pass --config zoo.cfg, or --connect with --tls-ca, or set ports.secure in the inventory.',
+    remedy: 'Pass --config zoo.cfg, or --connect with --tls-ca, or --connect ssh://HOST --sudo.',
     source: 'the command line and the inventory',
   },
 } satisfies FindingCatalogue

@@ -19,8 +19,6 @@ export interface CertificateCheckInput {
   /** Undefined if neither the servers nor the inventory name it. */
   readonly release: Release | undefined
   readonly caller: Caller
-  /** The flags that select the ensemble. */
-  readonly flags: string | undefined
   readonly now: number
   readonly warnMs: number
   readonly criticalMs: number

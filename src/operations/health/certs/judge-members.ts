@@ -8,7 +8,7 @@ import { missingUsage, oneLine, type Side } from '../../../config/security/certi
 import { matchesHost, mistypedText, namesOf } from '../../../config/security/certificate-names.ts'
 import { judgePeer, type Verifier } from '../../../config/security/peer.ts'
 import { BASIC_POLICY } from '../../../config/security/tls-policy.ts'
-import { type Problem, withFlags } from '../../../config/security/verdict.ts'
+import type { Problem } from '../../../config/security/verdict.ts'
 import {
   callerVerifier,
   type MemberVerifier,
@@ -95,7 +95,7 @@ function rejectionOf(
   problem: Problem,
   verifier: Verifier | MemberVerifier,
   foundChain: FoundChain,
-  { release, flags }: CertificateCheckInput,
+  { release }: CertificateCheckInput,
 ): Finding | undefined {
   const { answer, fault, why, remedy } = problem
   if (fault === 'usage') return leafFinding(foundChain, fault, 'error', why)
@@ -105,9 +105,9 @@ function rejectionOf(
   // Whether members verify names depends on their release.
   if (isQuorum(foundChain) && release === undefined) {
     const assumption = `, assuming ZooKeeper ${newestOf(DEFAULT_RELEASE_LINE)}`
-    return leafFinding(foundChain, fault, 'info', why + assumption, withFlags(remedy, flags))
+    return leafFinding(foundChain, fault, 'info', why + assumption, remedy)
   }
-  return leafFinding(foundChain, fault, answer === 'no' ? 'error' : 'warning', why, withFlags(remedy, flags))
+  return leafFinding(foundChain, fault, answer === 'no' ? 'error' : 'warning', why, remedy)
 }
 
 function leafFinding(

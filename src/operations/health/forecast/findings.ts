@@ -4,12 +4,12 @@ import { type FindingCatalogue, findingFactory } from '../../../support/finding.
 
 const RATE = 'The current value, the limit, the growth per day, the days left, and the confidence in the rate.'
 
-/** The remedies that have a live command. */
+/** The remedies that have a command for the run's input. */
 export const FORECAST_REMEDIES: Readonly<Record<string, Remedy>> = {
   'forecast.zxid': ({ restart }) =>
     `Run "${restart}" off-peak before the overflow. A new epoch resets the counter to 0.`,
-  'forecast.certificate': ({ live }) =>
-    `Replace the certificate now, one member at a time. To check all certificates, run: ${live('health certs')}`,
+  'forecast.certificate': ({ certs }) =>
+    `Replace the certificate now, one member at a time. To check all certificates, run: ${certs}`,
 }
 
 export const FORECAST_FINDINGS = {

@@ -29,7 +29,6 @@ export interface MembersOptions {
 export interface MemberInputs extends ForecastInputs {
   readonly ensemble: string
   readonly kind: 'state' | 'samples'
-  readonly flags: string
 }
 
 const DEFAULT_INTERVAL_MS = 10_000
@@ -55,7 +54,6 @@ export async function fromMembers(options: MembersOptions): Promise<MemberInputs
   return {
     ensemble: targetName(foundTarget.target),
     kind,
-    flags: foundTarget.target.flags,
     given: [
       ...zxidInputs(overview, points),
       ...treeInputs.given,

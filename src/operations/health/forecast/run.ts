@@ -1,7 +1,6 @@
 /* health forecast: predicts when resources and counters will run out at the observed rate. */
 
 import { withRemedies } from '../../../ensemble/remedies.ts'
-import { quoted } from '../../../support/shell-words.ts'
 import { FORECAST_REMEDIES } from './findings.ts'
 import { type DayThresholds, type ForecastResult, findingsOf, forecastOf, statusOf } from './forecast.ts'
 import type { DirectoryOptions } from './from-directory.ts'
@@ -20,24 +19,26 @@ export async function forecast(options: ForecastOptions): Promise<ForecastResult
   if (live === undefined) {
     const { fromDirectory } = await import('./from-directory.ts')
     const forecastInputs = await fromDirectory(options, Date.now())
-    // Certificates are found through the configuration file.
-    const flags = options.config === undefined ? '' : ` ${quoted(options.config)}`
-    return resultOf(forecastInputs, { ensemble: null, directory, kind: 'directory', flags }, options.days)
+    return resultOf(
+      forecastInputs,
+      { ensemble: null, directory, kind: 'directory', config: options.config },
+      options.days,
+    )
   }
   const { fromMembers } = await import('./from-members.ts')
-  const { ensemble, kind, flags, ...inputs } = await fromMembers({ ...options, live })
-  return resultOf(inputs, { ensemble, directory: null, kind, flags }, options.days)
+  const { ensemble, kind, ...inputs } = await fromMembers({ ...options, live })
+  return resultOf(inputs, { ensemble, directory: null, kind }, options.days)
 }
 
 interface Subject extends Pick<ForecastResult, 'ensemble' | 'directory'> {
-  /** The arguments that complete the command of a remedy. */
-  readonly flags: string
+  /** The zoo.cfg of a directory, through which its certificates are found. */
+  readonly config?: string | undefined
   readonly kind: 'state' | 'samples' | 'directory'
 }
 
 function resultOf(
   { given, unseen, basis }: ForecastInputs,
-  { kind, flags, ...subject }: Subject,
+  { kind, config, ...subject }: Subject,
   days: DayThresholds,
 ): ForecastResult {
   const now = Date.now()
@@ -51,6 +52,6 @@ function resultOf(
     basis: basis === null ? null : { kind, from: time(basis.fromMs), to: time(basis.toMs), points: basis.points },
     forecasts,
     unseen,
-    findings: withRemedies(findingsOf(forecasts), { flags }, ({ code }) => FORECAST_REMEDIES[code]),
+    findings: withRemedies(findingsOf(forecasts), { config }, ({ code }) => FORECAST_REMEDIES[code]),
   }
 }

@@ -1,4 +1,5 @@
 /* The `zkops explain` entries for the findings of `health network`. */
+import { GET_HOSTS, NEEDS_HOSTS } from '../../../support/advice.ts'
 import { type FindingCatalogue, findingFactory } from '../../../support/finding.ts'
 
 export const NETWORK_FINDINGS = {
@@ -84,22 +85,21 @@ export const NETWORK_FINDINGS = {
     cause: 'The exec command failed, or the member has neither bash with timeout nor an nc that supports -z.',
     evidence: 'The member and the error output.',
     remedy:
-      'Run the exec command from zkops.yaml manually. Install bash and timeout, or an nc that supports -z, on the member.',
+      'Check that the host of the member can be reached. Install bash and timeout, or an nc that supports -z, on the member.',
     source: 'the exec command in the inventory',
   },
   'network.here-only': {
     summary: 'Ports were tested only from this machine, not between members.',
     cause: 'No member has an exec command in zkops.yaml, or the test was restricted to this machine.',
     evidence: 'The hosts from which ports were tested.',
-    remedy: 'Set exec for the servers in zkops.yaml, such as ssh {host}, so that each member tests the others.',
+    remedy: `So that each member tests the others, ${GET_HOSTS}.`,
     source: 'zkops help inventory',
   },
   'network.not-checked': {
     summary: 'The connections from some members were not tested.',
     cause: 'zkops has no access to the hosts of these members, so a firewall between them would not be found.',
     evidence: 'The members.',
-    remedy:
-      'Pass the address of a member, such as --connect ssh://HOST --sudo, or set exec for every server of the inventory.',
+    remedy: NEEDS_HOSTS,
     source: 'zkops help network',
   },
   'network.ports-unknown': {
@@ -107,7 +107,7 @@ export const NETWORK_FINDINGS = {
     cause:
       'The member was specified by its client port, and no member reports the configuration (3.4, or conf is not whitelisted).',
     evidence: 'The members.',
-    remedy: 'Select an ensemble from zkops.yaml, or pass --config zoo.cfg. For an observer, set config in zkops.yaml.',
+    remedy: `Pass --config zoo.cfg, or ${GET_HOSTS}.`,
     source: 'conf, /zookeeper/config',
   },
 } satisfies FindingCatalogue

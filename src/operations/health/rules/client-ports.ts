@@ -15,7 +15,7 @@ export const tlsMismatch: Rule = rule({
   cause: 'Missing or superfluous TLS flags, the wrong CA or host name, or a missing or rejected client certificate.',
   evidence:
     'The response of the port to a TLS handshake and to a plaintext query. The port requires TLS or a client certificate, does not use TLS, or fails verification. The verdict is a warning, or unknown if no member responds.',
-  remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or tls in zkops.yaml.',
+  remedy: 'Correct --tls-ca, --tls-cert, --tls-key and --tls-servername, or the settings that they stand for.',
   source: 'secureClientPort and ssl.clientAuth of the server',
   needs: noNeed,
   expectedInMaintenance: false,

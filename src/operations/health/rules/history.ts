@@ -49,8 +49,8 @@ export const HISTORY_RULES: readonly Rule[] = [
     summary: "A member's zxid went backwards.",
     cause: 'The data directory was emptied or restored from a copy, or a different disk is mounted there.',
     evidence: 'The highest zxid that the member has reported, and its current zxid.',
-    remedy: ({ live }) =>
-      `A voter without its history can lose acknowledged writes. If it was restored on purpose, delete the state file. To compare the members, run: ${live('ensemble divergence')}`,
+    remedy:
+      'A voter without its history can lose acknowledged writes. If it was restored on purpose, delete the state file. To compare the members, run: zkops ensemble divergence',
     source: 'the highest zxid of each member, kept in the state file',
     needs: allOf(knownZxids, earlierSample),
     expectedInMaintenance: false,

@@ -168,8 +168,8 @@ export const LATENCY_RULES: readonly Rule[] = [
     cause: 'The server cannot keep up with the requests: slow disks, a slow leader, or a client that floods it.',
     evidence:
       'The number of outstanding requests. The severity is one level lower until the condition has lasted three runs or five minutes.',
-    remedy: ({ live }) =>
-      `Clients are throttled at globalOutstandingLimit. Check for a slow disk or link, and find the busiest client: ${live('ensemble connections')}`,
+    remedy:
+      'Clients are throttled at globalOutstandingLimit. Check for a slow disk or link, and find the busiest client: zkops ensemble connections',
     source: 'outstanding_requests',
     needs: reports('outstanding_requests'),
     limits: { warn: 10, critical: 50, unit: '' },

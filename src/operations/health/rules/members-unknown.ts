@@ -7,7 +7,7 @@ import { noNeed } from '../coverage.ts'
 import { metric, type Rule, rule } from '../rule.ts'
 
 export const MEMBERSHIP_REMEDY =
-  'List all members in --connect, --config or zkops.yaml, or add conf to 4lw.commands.whitelist (3.5 and later).'
+  'List all members in --connect or --config, or add conf to 4lw.commands.whitelist (3.5 and later).'
 
 export const membersUnknown: Rule = rule({
   code: 'health.members-unknown',

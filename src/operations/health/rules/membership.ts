@@ -122,7 +122,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     summary: 'The ensemble membership differs from the inventory or the configuration file.',
     cause: 'Members were added or removed without updating the inventory, or the file is not the one in use.',
     evidence: 'The ids that appear on only one side, and the roles that differ.',
-    remedy: ({ live }) => `Update zkops.yaml or zoo.cfg to match the running membership: ${live('reconfig show')}`,
+    remedy: 'Update zoo.cfg and any inventory to match the running membership: zkops reconfig show',
     source: 'conf, voting_view or /zookeeper/config, compared with the inventory',
     needs: inEnsemble(
       ensembleNeed('unused', ({ expected }) => expected.servers !== null),

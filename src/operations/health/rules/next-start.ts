@@ -87,8 +87,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     summary: 'A membership change was proposed but not committed.',
     cause: 'The change is in progress, or it missed a quorum and the next leader that has it will apply it.',
     evidence: 'The file and its modification time.',
-    remedy: ({ live }) =>
-      `To discard the change: ${whileStopped('remove the file')} Compare it with the current membership: ${live('reconfig show')}`,
+    remedy: `To discard the change: ${whileStopped('remove the file')} Compare it with the current membership: zkops reconfig show`,
     source: '<zoo.cfg>.dynamic.next, with exec or --local; QuorumPeer.setLastSeenQuorumVerifier',
     needs: onHost(({ config }) => config !== null),
     *check(member, { at, local }) {

@@ -6,6 +6,7 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { type Answer, unknownText } from '../../../ensemble/preflight/answer.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
+import { NEEDS_ROOT } from '../../../support/advice.ts'
 import { allOf, hostSurvey, memberNeed } from '../coverage.ts'
 import { type Issue, namesOf, type Rule, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
@@ -69,7 +70,7 @@ function* uncheckedDataNotes(view: HealthView): Iterable<Issue> {
     yield {
       severity: 'info',
       message: `not checked whether the data survives a restart: ${unknownText(undecidedAnswers)}`,
-      remedy: "Let exec run as the server's user.",
+      remedy: NEEDS_ROOT,
       evidence: { fault: 'moved-data' },
     }
   }

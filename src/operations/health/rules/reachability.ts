@@ -31,13 +31,14 @@ function unresolvedIssues({ members }: Overview): readonly Issue[] {
       member,
       message: memberStateText(
         memberName(member),
-        `reachable only through exec: ${member.address.host} does not resolve on this host`,
+        `reachable only through its host: ${member.address.host} does not resolve on this host`,
       ),
     }))
 }
 
 /** The platform reports a stopped container, but the ensemble shows that the member may be running. */
-const OTHER_CONTAINER = 'Check that exec in zkops.yaml names the pod or container of this member, in the right context.'
+const OTHER_CONTAINER =
+  'Check that the address or the inventory names the pod or container of this member, in the right context.'
 const BROKEN_ROUTE =
   "Restore the access to the member's host. To accept a partial view, pass --skip member-unreachable to the health check."
 

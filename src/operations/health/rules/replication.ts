@@ -42,8 +42,8 @@ export const REPLICATION_RULES: readonly Rule[] = [
     cause: 'A member is lagging, or the data has diverged.',
     evidence:
       'The lowest and the highest count. The members are sampled again, and a difference that concurrent writes explain is ignored. The severity is one level lower until the condition has lasted three runs or five minutes. Different counts at the same zxid in two samples are critical at once.',
-    remedy: ({ live }) =>
-      `If the difference persists, keep the data of every member and compare them: ${live('ensemble divergence --trees')}`,
+    remedy:
+      'If the difference persists, keep the data of every member and compare them: zkops ensemble divergence --trees',
     source: 'znode_count of the serving members and, if it differs at one zxid, their digests and znodes',
     needs: inEnsemble(knownVoters, reports('znode_count')),
     limits: { warn: 1, critical: 10, unit: '%' },
@@ -68,7 +68,7 @@ export const REPLICATION_RULES: readonly Rule[] = [
     cause: 'A member is lagging or has stale ephemeral znodes.',
     evidence:
       'The lowest and the highest count. The members are sampled again, and a difference that concurrent writes explain is ignored. The severity is one level lower until the condition has lasted three runs or five minutes.',
-    remedy: ({ live }) => `If the difference persists, compare the members: ${live('ensemble divergence --trees')}`,
+    remedy: 'If the difference persists, compare the members: zkops ensemble divergence --trees',
     source: 'ephemerals_count of the serving members',
     needs: inEnsemble(knownVoters, reports('ephemerals_count')),
     limits: { warn: 5, critical: null, unit: '%' },

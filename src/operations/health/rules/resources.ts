@@ -130,8 +130,8 @@ export const RESOURCE_RULES: readonly Rule[] = [
     summary: 'The data tree uses a large part of the heap.',
     cause: 'Znodes, data or watches have grown, and all are held in memory.',
     evidence: 'The estimated percentage of the heap used by the data tree and watches.',
-    remedy: ({ live }) =>
-      `Raise -Xmx on one member at a time until half of the heap is free. To find large subtrees, read every znode off-peak: ${live('znode du /')}`,
+    remedy:
+      'Raise -Xmx on one member at a time until half of the heap is free. To find large subtrees, read every znode off-peak: zkops znode du /',
     source: 'the data size plus about 350 bytes per znode and 100 per watch, compared with the heap size',
     needs: treeAndHeapSize,
     limits: { warn: 50, critical: 65, unit: '%' },
@@ -252,7 +252,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
           severity: 'info',
           message,
           evidence: { connections, limit: maxClientCnxns },
-          remedy: ({ live }) => `List the connections by client: ${live('ensemble connections')}`,
+          remedy: 'List the connections by client: zkops ensemble connections',
         }
       }
       if (topClient === undefined || maxClientCnxns <= 0) return

@@ -64,8 +64,7 @@ export const SERVER_ERROR_RULES: readonly Rule[] = [
     cause: "The member's data has diverged, or members run different releases.",
     evidence:
       'The first zxid at which the digest differs from the majority; otherwise the number of mismatches since the previous run. If digest_mismatches_count is not 0, zkops compares the data of the members, and names only the one that differs from the majority. A counter that no longer grows is ignored.',
-    remedy: ({ live }) =>
-      `Keep the data of every member until all znodes are compared: ${live('ensemble divergence --trees')}`,
+    remedy: 'Keep the data of every member until all znodes are compared: zkops ensemble divergence --trees',
     source: 'digest_mismatches_count (3.6 and later) and, if it is not 0, the digest lists and the znodes',
     needs: inEnsemble(reports('digest_mismatches_count')),
     storedMetrics: ['digest_mismatches_count'],

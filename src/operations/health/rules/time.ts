@@ -22,8 +22,7 @@ export const TIME_RULES: readonly Rule[] = [
     summary: 'A certificate expires soon or has expired.',
     cause: 'The certificate has not been renewed.',
     evidence: 'Where the certificate was found, its expiry date and the days left.',
-    remedy: ({ live }) =>
-      `Replace the certificate, one member at a time. To check all certificates, run: ${live('health certs')}`,
+    remedy: 'Replace the certificate, one member at a time. To check all certificates, run: zkops health certs',
     source: 'handshakes with the TLS client and AdminServer ports; with --local, also the key stores',
     needs: ensembleNeed('unused', ({ certificates }) => certificates.length > 0),
     limits: { warn: 30, critical: 7, unit: 'd' },

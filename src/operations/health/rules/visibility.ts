@@ -8,7 +8,7 @@ import { allOf, ensembleNeed, hostChecks, noNeed } from '../coverage.ts'
 import { idsOf, isSustained, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 
 const EXEC_FAILED = 'health.exec-failed'
-const SLOW_REMEDY = 'Check the host for high load or a hung mount. If exec is always this slow, raise --timeout.'
+const SLOW_REMEDY = 'Check the host for high load or a hung mount. If the host is always this slow, raise --timeout.'
 
 export const execFailed: Rule = memberRule({
   code: EXEC_FAILED,
@@ -17,7 +17,7 @@ export const execFailed: Rule = memberRule({
   evidence:
     'The error of the command, and whether it timed out. A host has twice the timeout to answer, and at least 10 seconds. A slower host is only a note until that has lasted three runs or five minutes. Without a state file, it is a warning at once.',
   remedy:
-    'Correct exec in zkops.yaml, or give this user its credentials: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
+    'Check that the host is up, and that this user can log in without a prompt: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
   source: 'exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
   needs: allOf(
     hostChecks,

@@ -79,7 +79,7 @@ function loopbackWarnings({ member: { id, state }, edits }: Restart): readonly F
   const { host } = linesOf([`server.${id}=${entry}`]).get(id)!.addresses[0]!
   if (hostKind(host) !== 'loopback') return []
   const message = `server.${id} would use the loopback address ${host}, so no server on another host could join. Changing it later needs another outage`
-  const remedy = 'Before you continue, name the server by its host name in zkops.yaml or --connect.'
+  const remedy = 'Before you continue, name the server by its host name in its address.'
   return [{ ...reconfigFinding('reconfig.loopback', 'warning', message), remedy }]
 }
 

@@ -16,7 +16,7 @@ export interface ManualStep {
 }
 
 /** Lists the manual edits and the restart order, for when zkops cannot edit the files or restart the members. */
-export function manualSteps(restarts: readonly Restart[], { servers, flags }: Target): readonly ManualStep[] {
+export function manualSteps(restarts: readonly Restart[], { servers }: Target): readonly ManualStep[] {
   const restartsByMember = new Map(restarts.map((restart) => [restart.member, restart]))
   const steps = inRestartOrder([...restartsByMember.keys()]).flatMap((member) =>
     stepsForMember(restartsByMember.get(member)!, servers),
@@ -24,7 +24,7 @@ export function manualSteps(restarts: readonly Restart[], { servers, flags }: Ta
   return [
     step(null, 'Check that each server can write to the directory of its zoo.cfg, where it will store the membership.'),
     ...steps,
-    step(null, `Verify the result: zkops reconfig enable${flags}`),
+    step(null, 'Verify the result: zkops reconfig enable'),
   ]
 }
 

@@ -13,6 +13,7 @@ import { memberActions, restartActions } from '../../../ensemble/member-actions.
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { noAnswerError } from '../../../ensemble/outage.ts'
 import { configPathOf } from '../../../hosts/survey/locate.ts'
+import { GET_HOSTS } from '../../../support/advice.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { NOTHING_TO_UNDO } from '../../../support/plan-phrases.ts'
@@ -51,7 +52,7 @@ export async function prepareEnable(
   const { target } = found
   const view = (await observerOf(found, context.signal)).first
   if (view.overview.members.every(({ answer }) => answer === null)) {
-    throw noAnswerError(targetName(target), view.overview, target.flags)
+    throw noAnswerError(targetName(target), view.overview)
   }
   const unsupported = releaseRefusal(view)
   if (unsupported !== null) return unchanged(found, unsupported)
@@ -186,5 +187,5 @@ function canRestart({ members, actions }: RollEnv, { exec }: EnableOptions): boo
 
 const NO_EXECUTOR = refusal(
   'no-executor',
-  'cannot edit and restart the members. Pass --connect ssh://HOST --sudo, or list them in zkops.yaml with "exec" or with "restart" and "config" (see "zkops help add-a-member"). Otherwise follow the manual steps',
+  `cannot edit and restart the members. Follow the manual steps, or ${GET_HOSTS}`,
 )

@@ -92,7 +92,7 @@ export function withRecordedLogin(roll: Change, target: Target, superuser: NewSu
     ...inventoryEdits.map(inventoryNote),
   ]
   if (inventoryEdits.length === 0) {
-    notes.push(`no zkops.yaml records the login, so later changes need${loginFlags(target)}`)
+    notes.push(`the login is not recorded, so later changes need${loginFlags(target)}`)
   }
   // `draftOf` returns undefined only for a file that already has the content, and this file is new.
   const passwordDrafts = exists ? [] : [draftOf(file, `${password}\n`, PRIVATE_MODE)!]

@@ -12,6 +12,8 @@ import { DeniedRead, readText } from '../../../hosts/launcher/read-text.ts'
 import type { HostRoute } from '../../../hosts/supervisor/command.ts'
 import type { Survey } from '../../../hosts/survey/model.ts'
 import { serverFiles } from '../../../sandbox/files.ts'
+import { GET_HOSTS } from '../../../support/advice.ts'
+import { capitalized } from '../../../support/capitalized.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { hostOf } from '../host-access.ts'
 import { configOf } from '../member-config.ts'
@@ -123,7 +125,7 @@ async function launcherOf(
     const { stdout } = await host.run(factsScript(file), '\n')
     return `it runs in a container. Set the flags in ${flagSourceOf(stdout.toString())}`
   }
-  if (survey === undefined) return `${SETUP_GAPS.noHost}. Add exec to the ensemble in zkops.yaml`
+  if (survey === undefined) return `${SETUP_GAPS.noHost}. ${capitalized(GET_HOSTS)}`
   if (survey.installation === undefined || survey.files.config === undefined) {
     return survey.failure ?? 'its installation was not found. Set config for the server in zkops.yaml'
   }

@@ -3,6 +3,7 @@
 import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
 import type { Conflict } from '../../../change/znodes/model.ts'
 import { type Tally, tallyText } from '../../../change/znodes/tally.ts'
+import { selectingFlags } from '../../../config/inventory/target.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { flagsWithoutChroot } from '../../../ensemble/session.ts'
 import { LOSES_NOTHING, type Loss, type Refusal, refusal } from '../../../support/change.ts'
@@ -20,7 +21,7 @@ export function conflictText({ count, first: [first] }: Tally<Conflict>): string
 function chrootRefusal(target: Target, parent: string): Refusal {
   const unrootedFlags = flagsWithoutChroot(target)
   // A command can be suggested only if the chroot can be removed from the flags.
-  const keepsChroot = unrootedFlags === target.flags
+  const keepsChroot = unrootedFlags === selectingFlags(target)
   const advice = keepsChroot
     ? 'Create it over a connection without the chroot'
     : `To create it, run: zkops znode create ${quoted(parent)} --parents${unrootedFlags}`

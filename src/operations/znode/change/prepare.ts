@@ -148,10 +148,7 @@ function buildPlan(planning: PlanContext, steps: Omit<PlanStep, 'n'>[], extras: 
   const { edits, data, kind } = planning
   const { target } = planning.connection
   const base = { ensemble: targetName(target), path: data.path, chroot: data.chroot, versions: edits.fingerprint() }
-  const undo =
-    kind === 'znode undo'
-      ? 'The command that reverts this undo is printed afterwards.'
-      : `zkops znode undo${target.flags}`
+  const undo = kind === 'znode undo' ? 'The command that reverts this undo is printed afterwards.' : 'zkops znode undo'
   const notes = [
     ...(extras.notes ?? []),
     ...observedNotes(planning),

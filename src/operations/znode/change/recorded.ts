@@ -63,18 +63,18 @@ export async function selectChange(recorded: RecordedChanges, requestedId: strin
   checkNoNewerUnreadable(recorded, latest)
   if (latest !== undefined) return latest
   const { connection } = recorded
-  throw noChangeError(connection, `no change to ${targetName(connection.target)} is recorded in ${changesDirectory()}`)
+  throw noChangeError(`no change to ${targetName(connection.target)} is recorded in ${changesDirectory()}`)
 }
 
 /** A change is named by its id, or by the path of its journal or undo file. */
-function requestedChange({ journals, unreadable, connection }: RecordedChanges, idOrFile: string): ZnodeJournal {
+function requestedChange({ journals, unreadable }: RecordedChanges, idOrFile: string): ZnodeJournal {
   const id = basename(idOrFile).replace(/\.(jsonl|undo)$/, '')
   const change = journals.find((journal) => journal.id === id)
   if (change !== undefined) return change
 
   const damagedRecord = unreadable.find((journal) => journal.id === id)
   if (damagedRecord !== undefined) throw damagedRecord.error
-  throw noChangeError(connection, `change ${id} was not found in ${changesDirectory()}`)
+  throw noChangeError(`change ${id} was not found in ${changesDirectory()}`)
 }
 
 async function latestChange(recorded: RecordedChanges): Promise<ZnodeJournal | undefined> {
@@ -99,8 +99,8 @@ function checkNoNewerUnreadable({ unreadable }: RecordedChanges, latest: ZnodeJo
   })
 }
 
-function noChangeError({ target }: Connection, message: string): ZkopsError {
-  const hint = `To list the recorded changes, run: zkops znode undo --list${target.flags}`
+function noChangeError(message: string): ZkopsError {
+  const hint = 'To list the recorded changes, run: zkops znode undo --list'
   return new ZkopsError('input.no-change', message, { hint })
 }
 

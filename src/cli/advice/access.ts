@@ -1,0 +1,85 @@
+/* The one place that says how to get missing access. The answer depends on where the target came from. Pure. */
+
+import { GET_HOSTS, GET_ROOT, SUDO_EXEC } from '../../support/advice.ts'
+import { capitalized } from '../../support/capitalized.ts'
+import { quoted } from '../../support/shell-words.ts'
+import type { Invocation } from './invocation.ts'
+import { lineThrough, lineWith, namesMember } from './repeat.ts'
+
+/** A command to run, or else an instruction in lower case. */
+type Way = { readonly line: string; readonly alone?: string | undefined } | { readonly instruction: string }
+
+/** The errors and refusals that report a denied call without knowing whether root would succeed. */
+const PERMISSION_CODES = [
+  'input.unreadable',
+  'refused.executor',
+  'refused.unverified-executor',
+  'refused.other-user',
+  'refused.not-writable',
+  'refused.service',
+  'refused.launcher',
+  'refused.superuser-unknown',
+]
+const ASKS_FOR_ACCESS = new RegExp(`(${GET_HOSTS}|${GET_ROOT})(\\.?$)?`, 'gi')
+const INVENTORY_NAME = /(?<=in |of |from |to |[Uu]pdate )zkops\.yaml/
+
+/** Replaces the general requests for access with the way that works for this run. */
+export function withAccessAdvice(text: string, invocation: Invocation): string {
+  return withInitOffer(text, invocation).replace(ASKS_FOR_ACCESS, (whole, request: string, end?: string) => {
+    const way = request.endsWith(GET_HOSTS.slice(1)) ? wayToHosts(invocation) : wayToRoot(invocation)
+    if (way === undefined) return whole
+    const advice = 'instruction' in way ? way.instruction + (end ?? '') : runText(way, end !== undefined)
+    return /^[A-Z]/.test(request) ? capitalized(advice) : advice
+  })
+}
+
+/** The advice for an error or a refusal whose own `text` asks for no access. */
+export function permissionHint(code: string, text: string, invocation: Invocation): string | undefined {
+  const mayLackRoot = invocation.lacksRoot && PERMISSION_CODES.includes(code) && text.search(ASKS_FOR_ACCESS) < 0
+  return mayLackRoot ? `If this user lacks a permission, run: ${asRoot([], invocation)}` : undefined
+}
+
+/** A command that ends its text has no punctuation after it, so that it can be copied. */
+function runText({ line, alone }: Extract<Way, { line: string }>, endsText: boolean): string {
+  const alternative = alone === undefined ? '' : `"${alone}" for this member alone, or for all members`
+  if (endsText) return `run${alternative && ` ${alternative}`}: ${line}`
+  return `run ${alternative && `${alternative} `}"${line}"`
+}
+
+function wayToHosts(invocation: Invocation): Way | undefined {
+  const { selection, widerAddress, command, argv } = invocation
+  if (selection?.inventory !== undefined) return { instruction: `set "${SUDO_EXEC}" in ${selection.inventory}` }
+  if (widerAddress === undefined) {
+    const hasAddress = selection?.source === 'host'
+    return hasAddress ? { instruction: 'check that each member can be reached like the one in the address' } : undefined
+  }
+
+  const ownId = selection?.ownId
+  const canActAlone = /^roll:(restart|config|upgrade)$/.test(command) && ownId !== undefined && !namesMember(argv)
+  const alone = canActAlone ? asRoot(['--member', `${ownId}`], invocation) : undefined
+  return { line: lineThrough(widerAddress, invocation), alone }
+}
+
+function wayToRoot(invocation: Invocation): Way | undefined {
+  const inventory = invocation.selection?.inventory
+  if (inventory !== undefined) {
+    return { instruction: `let exec in ${inventory} run as root or as the server's user, as in "${SUDO_EXEC}"` }
+  }
+  if (invocation.lacksRoot) return { line: asRoot([], invocation) }
+  return { instruction: "check the permissions of the user as whom zkops runs on the server's host" }
+}
+
+function asRoot(flags: readonly string[], invocation: Invocation): string {
+  if (!invocation.lacksRoot) return lineWith(flags, invocation)
+  if (invocation.takesSudo) return lineWith([...flags, '--sudo'], { ...invocation, program: 'zkops' })
+  return lineWith(flags, { ...invocation, program: 'sudo zkops' })
+}
+
+/** Some settings exist only in an inventory, so a user who has none is told how to get one. */
+function withInitOffer(text: string, { selection, widerAddress }: Invocation): string {
+  if (selection === undefined || selection.source === 'inventory' || text.includes('zkops init')) return text
+  const address = widerAddress ?? selection.address
+  const sudo = address?.startsWith('ssh://') ? ' --sudo' : ''
+  const init = address === undefined ? 'zkops init' : `zkops init ${quoted(address)}${sudo}`
+  return text.replace(INVENTORY_NAME, () => `the file that "${init}" saves`)
+}

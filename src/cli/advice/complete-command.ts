@@ -1,0 +1,117 @@
+/*
+ * The one place that gives a printed command its target, its member and its sudo. Operations write a command with only
+ * its own arguments. One that is about something else than the run's target names that itself, and keeps it. Pure.
+ */
+
+import { quoted } from '../../support/shell-words.ts'
+import { type Argument, commandText, flagArgument, type PrintedCommand, readArguments } from './find-commands.ts'
+import type { Invocation } from './invocation.ts'
+import { withoutCopies } from './member-paths.ts'
+import { type CommandSyntax, syntaxOf } from './syntax.ts'
+
+/** These commands read nothing of a deployment. */
+const REFERENCE_COMMANDS = ['help', 'explain', 'schema', 'completion']
+const SELECTING_FLAGS: readonly (string | undefined)[] = ['inventory', 'ensemble', 'connect', 'config', 'local']
+/** These commands work on the files of a member, and cannot do anything with a client port. */
+const FILE_COMMAND = /^(data|epoch|log|snapshot):/
+/** Without --member, these commands can be about several members. */
+const SPANS_MEMBERS = /:(compare|diff|undo)$/
+/** In these commands, an operand is what to apply or to read on the target, and never the target. */
+const LIVE_COMMAND = /^(znode|roll|reconfig|ensemble):|^recover:verify$/
+const OPERANDS_WITHIN_INPUT = ['znode', 'session']
+const UNDO_BUNDLE_ID = /^\d[^/]*$/
+
+/** `member` is the server that the advice is about. Undefined if the command cannot be made to work from here. */
+export function completeCommand(printed: PrintedCommand, invocation: Invocation, member?: number): string | undefined {
+  if (REFERENCE_COMMANDS.includes(printed.syntax.id)) return commandText(printed)
+  const command = withoutCopies(printed, invocation.copies)
+  if (command === undefined) return undefined
+
+  const args = namesOwnTarget(command) ? command.args : withTarget(command, invocation, member)
+  return commandText({ name: command.name, args }, command.hasSudo ? 'zkops' : programFor(args, invocation))
+}
+
+/** Root has other ssh keys than the user, so sudo is not carried over to an address that the run has not used. */
+function programFor(args: readonly Argument[], { program, selection }: Invocation): string {
+  const address = args.find(({ value }) => value.startsWith('ssh://'))?.value
+  const isNewAddress = address !== undefined && !selection?.flags.includes(quoted(address))
+  return isNewAddress ? 'zkops' : program
+}
+
+function namesOwnTarget({ syntax, args }: PrintedCommand): boolean {
+  const { id } = syntax
+  if (id === 'config:inventory:init' || args.some(({ flag }) => SELECTING_FLAGS.includes(flag))) return true
+  if (id.startsWith('config:') && hasFlag(args, 'server')) return true
+  if (LIVE_COMMAND.test(id) || hasFlag(args, 'member')) return false
+
+  const slots = Object.keys(syntax.args)
+  const isPath = ({ value }: Argument, position: number): boolean =>
+    !OPERANDS_WITHIN_INPUT.includes(slots[position] ?? '') && !(id === 'data:undo' && UNDO_BUNDLE_ID.test(value))
+  return slots.length > 0 && args.filter(({ flag }) => flag === undefined).some(isPath)
+}
+
+function withTarget(command: PrintedCommand, invocation: Invocation, aboutMember?: number): readonly Argument[] {
+  const { selection } = invocation
+  if (selection === undefined) return command.args
+  if (!FILE_COMMAND.test(command.syntax.id)) return inserted(command, targetArguments(selection.flags, command))
+
+  const member = memberOf(command, invocation, aboutMember)
+  const flags = flagsThatReach(member, invocation)
+  if (flags === undefined) return command.args
+  const isChoice = selection.servers.length > 1 && takesOneMember(command.syntax)
+  const addsMember = (member !== undefined || isChoice) && !hasFlag(command.args, 'member')
+  const memberArguments = addsMember ? [flagArgument('member', `${member ?? 'ID'}`)] : []
+  return inserted(command, [...targetArguments(flags, command), ...memberArguments])
+}
+
+const takesOneMember = ({ id, flags }: CommandSyntax): boolean => 'member' in flags && !SPANS_MEMBERS.test(id)
+
+function memberOf({ syntax, args }: PrintedCommand, invocation: Invocation, aboutMember?: number): number | undefined {
+  const named = args.find(({ flag }) => flag === 'member')
+  if (named !== undefined) return /^\d+$/.test(named.value) ? Number(named.value) : undefined
+  if (!takesOneMember(syntax)) return undefined
+  const isListed = invocation.selection?.servers.some(({ id }) => id === aboutMember)
+  return isListed ? aboutMember : invocation.member
+}
+
+/** Undefined if zkops knows no way to the files, so that the command is one for the member's own host. */
+function flagsThatReach(member: number | undefined, invocation: Invocation): string | undefined {
+  const { source, flags, servers } = invocation.selection!
+  if (source === 'connect' || source === 'config') return undefined
+  const isOutOfReach = servers.some(({ id, exec }) => id === member && exec === null)
+  return isOutOfReach && invocation.widerAddress !== undefined ? withAddress(flags, invocation.widerAddress) : flags
+}
+
+/** The login flags of a selection, with another address. */
+function withAddress(flags: string, address: string): string {
+  const logins = readSelection(flags).filter(({ flag }) => !SELECTING_FLAGS.includes(flag) && flag !== 'sudo')
+  return [flagArgument('connect', address), ...logins, flagArgument('sudo')].map(({ text }) => text).join('')
+}
+
+/** The shell takes every flag that selects a target or a login. */
+const readSelection = (flags: string): Argument[] => readArguments(flags, syntaxOf(['shell'])!)
+
+/** The flags of the selection that the command takes and does not have yet. */
+function targetArguments(flags: string, { syntax, args }: PrintedCommand): readonly Argument[] {
+  const excludes = (flag: string | undefined, other: string | undefined): boolean =>
+    flag === other || syntax.flags[flag ?? '']?.exclusive?.includes(other ?? '') === true
+
+  return readSelection(flags).flatMap((argument) => {
+    const { flag, value } = argument
+    const takesConfigAsOperand = ['diagnose', 'config:lint'].includes(syntax.id)
+    if (flag === 'config' && takesConfigAsOperand) return [{ text: ` ${quoted(value)}`, flag: undefined, value }]
+    const conflicts = args.some((own) => excludes(own.flag, flag) || excludes(flag, own.flag))
+    return flag! in syntax.flags && !conflicts ? [argument] : []
+  })
+}
+
+/** The target follows the command's own arguments, but stays in front of the member that it qualifies. */
+function inserted({ syntax, args }: PrintedCommand, added: readonly Argument[]): readonly Argument[] {
+  const memberAt = args.findIndex(({ flag }) => flag === 'member')
+  const firstFlagAt = args.findIndex(({ flag }) => flag !== undefined)
+  const separatorAt = args.findIndex(({ text }) => text === ' --')
+  const positions = FILE_COMMAND.test(syntax.id) ? [memberAt, firstFlagAt, separatorAt] : [separatorAt]
+  return args.toSpliced(positions.find((position) => position >= 0) ?? args.length, 0, ...added)
+}
+
+const hasFlag = (args: readonly Argument[], name: string): boolean => args.some(({ flag }) => flag === name)

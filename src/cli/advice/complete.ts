@@ -1,0 +1,80 @@
+/* Completes the advice in a result or an error for the run that prints it. */
+
+import { withAccessAdvice } from './access.ts'
+import { completeCommand } from './complete-command.ts'
+import { replaceCommands } from './find-commands.ts'
+import type { Invocation } from './invocation.ts'
+import { copyAt } from './member-paths.ts'
+
+/** The fields whose text zkops has written as advice. Any other field may hold the data of users, which is never changed. */
+const ADVICE_FIELDS: ReadonlySet<string> = new Set([
+  'advice',
+  'command',
+  'detail',
+  'hint',
+  'manual',
+  'next',
+  'notes',
+  'remedy',
+  'resume',
+  'toCheckMore',
+  'undo',
+])
+
+/** These commands take only paths, so they work only on the member's own host. */
+const LOG_REWRITE = /zkops log (salvage|patch|chop)/
+const REPAIR_FROM_HERE = 'To repair the logs from this machine, run: zkops data repair'
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** `member` is the server that the text is about, if that is not the one that the run has read. */
+export function completeText(text: string, invocation: Invocation, member?: number): string {
+  if (hasNothingToAdd(invocation)) return text
+  const completeCommands = (words: string): string =>
+    words.includes('zkops ') ? replaceCommands(words, (command) => completeCommand(command, invocation, member)) : words
+
+  const completedText = withAccessAdvice(completeCommands(text), invocation)
+  const rewritesCopiedLog = LOG_REWRITE.test(completedText) && invocation.copies.some(({ root }) => text.includes(root))
+  if (!rewritesCopiedLog || text.includes(REPAIR_FROM_HERE)) return completedText
+  return completedText.replace(/\.?$/, '. ') + completeCommands(REPAIR_FROM_HERE)
+}
+
+const hasNothingToAdd = ({ selection, program }: Invocation): boolean => selection === undefined && program === 'zkops'
+
+/** Returns the value itself if it has no advice to complete. */
+export function completeResult<T>(result: T, invocation: Invocation): T {
+  function complete(value: unknown, isAdvice: boolean, member: number | undefined): unknown {
+    if (typeof value === 'string') return isAdvice ? completeText(value, invocation, member) : value
+    if (Array.isArray(value)) {
+      const items = value.map((item) => complete(item, isAdvice, member))
+      return items.some((item, i) => item !== value[i]) ? items : value
+    }
+    return isPlainObject(value) ? completeFields(value, memberOf(value, invocation) ?? member) : value
+  }
+
+  function completeFields(fields: Fields, member: number | undefined): Fields {
+    let completedFields = fields
+    for (const name in fields) {
+      const value = fields[name]
+      const completedValue = complete(value, isAdviceField(name, fields), member)
+      if (!Object.is(completedValue, value)) completedFields = { ...completedFields, [name]: completedValue }
+    }
+    return completedFields
+  }
+
+  return hasNothingToAdd(invocation) ? result : (complete(result, false, undefined) as T)
+}
+
+/** The `why` of a refusal is advice, but that of a maintenance window is the user's text. */
+const isAdviceField = (name: string, fields: Fields): boolean =>
+  ADVICE_FIELDS.has(name) || (name === 'why' && 'code' in fields)
+
+const isPlainObject = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+
+/** The server that a finding is about. */
+function memberOf({ code, member, file }: Fields, { copies }: Invocation): number | undefined {
+  if (code === undefined) return undefined
+  if (typeof member === 'string' && /^\d+$/.test(member)) return Number(member)
+  return typeof file === 'string' ? copyAt(file, copies)?.id : undefined
+}

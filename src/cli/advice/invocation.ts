@@ -1,0 +1,37 @@
+/* What the advice of a command has to know about the run that prints it. */
+
+import { basename, delimiter, dirname } from 'node:path'
+import type { MemberCopy } from '../../support/member-copies.ts'
+import { quoted } from '../../support/shell-words.ts'
+import type { Selection } from '../../target/selection.ts'
+
+export interface Invocation {
+  /** The id of the command. */
+  readonly command: string
+  readonly argv: readonly string[]
+  /** Whether --sudo gives the command the rights of root. */
+  readonly takesSudo: boolean
+  /** The words that have started zkops, such as `sudo zkops`. */
+  readonly program: string
+  /** Undefined if the command has no target, such as one that reads the paths that it was given. */
+  readonly selection: Selection | undefined
+  /** The one member that the command works on. */
+  readonly member: number | undefined
+  /** The host of the target is reached without root. */
+  readonly lacksRoot: boolean
+  /** The address that reaches the hosts of all members, if the target does not. */
+  readonly widerAddress: string | undefined
+  /** The members whose files were read. */
+  readonly copies: readonly MemberCopy[]
+}
+
+/** The words that start zkops again as the same user. A root shell that sudo has opened needs no further sudo. */
+export function programWords({ SUDO_COMMAND = '', USER = 'root', PATH = '' }: NodeJS.ProcessEnv): string {
+  const [path = '', ...words] = SUDO_COMMAND.split(' ')
+  if (![path, ...words].some((word) => basename(word) === 'zkops')) return 'zkops'
+
+  const sudo = USER === 'root' ? 'sudo' : `sudo -u ${quoted(USER)}`
+  if (basename(path) === 'env' && words[0]?.startsWith('PATH=')) return `${sudo} env "PATH=$PATH" zkops`
+  const isOutsidePath = basename(path) === 'zkops' && !PATH.split(delimiter).includes(dirname(path))
+  return `${sudo} ${isOutsidePath ? quoted(path) : 'zkops'}`
+}

@@ -1,0 +1,2 @@
+/** Turns a clause into the start of a sentence. */
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)

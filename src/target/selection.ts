@@ -1,0 +1,33 @@
+/* Describes a target for the advice that a command prints. Pure. */
+
+import { selectionOf } from '../config/inventory/build-target.ts'
+import { type LiveOptions, selectingFlags, type Target } from '../config/inventory/target.ts'
+import { hostKind } from '../config/topology.ts'
+import { hostAddressText, THIS_HOST } from '../support/host-address.ts'
+import { unbracketed } from '../support/host-port.ts'
+import type { FoundBase } from './sources.ts'
+
+export interface Selection {
+  readonly source: Target['source']['kind']
+  /** The flags that select the target and its login again, each with a leading space. */
+  readonly flags: string
+  readonly servers: Target['servers']
+  /** The file that the user can edit. A sandbox has none. */
+  readonly inventory?: string | undefined
+  /** The address of the named host, or the likely one of a server that is known only by its client port. */
+  readonly address?: string | undefined
+  /** The id of the server on the named host. */
+  readonly ownId?: number | undefined
+}
+
+export function describeSelection({ base, isSandbox }: FoundBase, options: LiveOptions): Selection {
+  const { source, servers, connect } = base
+  const selection = { source: source.kind, flags: selectingFlags(selectionOf(base, options)), servers }
+  if (source.kind === 'inventory') return { ...selection, inventory: isSandbox ? undefined : source.file }
+  if (source.kind === 'host') return { ...selection, address: hostAddressText(source.address), ownId: source.ownId }
+  return { ...selection, address: connect[0] && likelyAddress(connect[0].host) }
+}
+
+function likelyAddress(host: string): string {
+  return hostKind(host) === 'other' ? hostAddressText({ scheme: 'ssh', host: unbracketed(host) }) : THIS_HOST
+}
