@@ -1,4 +1,4 @@
-// Builds what ships: the kernel, the bundled scripts in dist/, oclif.manifest.json,
+// Builds what ships: the kernel, the bundled scripts in dist/, oclif.manifest.json, the Grafana dashboard,
 // with pages to read and manual pages in dist/.
 //   node scripts/build.mjs              always
 //   node scripts/build.mjs --if-needed  only when dist is missing or older than a source file
@@ -22,7 +22,13 @@ const files = (dir) =>
 const kernels = promisify(execFile)(process.execPath, ['scripts/build-kernel.mjs', '--if-needed'])
 buildSchemas()
 await kernels
-if (process.argv.includes('--if-needed') && isCurrent()) process.exit(0)
+const sources = [...files('src'), ...files('scripts'), ...files('docs'), 'package.json']
+if (process.argv.includes('--if-needed') && isBuiltFrom(sources)) process.exit(0)
+
+// Loading Grafana's SDK takes over a second, and the dashboard depends on no other source.
+if (!isBuiltFrom([...files('scripts/dashboard'), 'package.json'])) {
+  execFileSync(process.execPath, ['--import=tsx', 'scripts/dashboard/main.ts'], { stdio: 'inherit' })
+}
 
 // what runs meanwhile finds all it needs: files of before go at the end
 const started = Date.now()
@@ -37,10 +43,8 @@ execFileSync(process.execPath, ['scripts/build-manifest.mjs'], { stdio: 'inherit
 execFileSync(process.execPath, ['--import=tsx', 'scripts/docs/main.ts'], { stdio: 'inherit' })
 for (const file of files('dist')) if (statSync(file).mtimeMs < started - 1000) rmSync(file)
 
-function isCurrent() {
+function isBuiltFrom(inputs) {
   if (!existsSync('dist/start.cjs') || !existsSync('oclif.manifest.json')) return false
   const built = statSync('oclif.manifest.json').mtimeMs
-  return [...files('src'), ...files('scripts'), ...files('docs'), 'package.json'].every(
-    (file) => statSync(file).mtimeMs <= built,
-  )
+  return inputs.every((file) => statSync(file).mtimeMs <= built)
 }

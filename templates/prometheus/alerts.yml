@@ -234,3 +234,12 @@ groups:
           ensemble: {{name}}
         annotations:
           summary: '{{name}}: {{ $labels.check }} has a warning.'
+
+  # The dashboard finds the zkops_… metrics of an ensemble through this series.
+  - name: zookeeper-{{name}}-dashboard
+    rules:
+      - record: zkops_ensemble_info
+        expr: vector(1)
+        labels:
+          ensemble: {{name}}
+          cluster: "{{connect}}"

@@ -1,17 +1,22 @@
 /*
- * What config generate emits for cron, systemd, Nagios, Icinga, Prometheus and Kubernetes, run as it stands there, on a
- * real ensemble: while it is well, and when one member was killed.
+ * What config generate emits for cron, systemd, Nagios, Icinga, Prometheus, Grafana and Kubernetes, run as it stands there,
+ * on a real ensemble: while it is well, and when one member was killed.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { PROMETHEUS_PROVIDER } from '../../../src/config/prometheus.ts'
+import { withSession } from '../../../src/net/client/session.ts'
 import { installedMachine, type Machine } from '../../helpers/cli/installed-machine.ts'
 import { type CliResult, run, zkops } from '../../helpers/cli/run.ts'
 import { healthUntil } from '../../helpers/commands/health-check.ts'
+import { readPanels, variableChoices } from '../../helpers/documents/dashboard.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
-import { testWith } from '../../helpers/programs/required.ts'
+import { prometheusJars } from '../../helpers/hosts/deployments/prometheus.ts'
+import { type Prometheus, startPrometheus } from '../../helpers/programs/prometheus.ts'
+import { shouldTestWith, testWith } from '../../helpers/programs/required.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /** Of systemd, and of the shell that starts Nagios. */
@@ -21,14 +26,25 @@ let folder: string
 let ensemble: TestEnsemble
 let machine: Machine
 let victim: number
+let prometheus: Prometheus | undefined
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'zkops-templates-'))
-  ensemble = await startEnsemble({ members: 3 })
+  ensemble = await startEnsemble({
+    members: 3,
+    libraries: [join(await prometheusJars(), '*')],
+    properties: {
+      'metricsProvider.className': PROMETHEUS_PROVIDER,
+      'metricsProvider.httpHost': '127.0.0.1',
+      'metricsProvider.httpPort': 0,
+    },
+  })
   // the chance of --splay is what a sample does not wait for
   machine = installedMachine(folder, FULL ? '' : '--import=data:text/javascript,Math.random=()=>0.05')
   await generate(ensemble.status.servers.map(({ id, clientPort }) => `${id}=127.0.0.1;127.0.0.1:${clientPort}`))
+  if (shouldTestWith('prometheus')) prometheus = await scrapeAsGenerated()
 })
 afterAll(async () => {
+  await prometheus?.stop()
   await ensemble.down()
   rmSync(folder, { recursive: true })
 })
@@ -52,12 +68,34 @@ async function generate(servers: readonly string[], extras = 'cron,timer,nagios,
 const read = (name: string) => readFileSync(join(folder, 'out', name), 'utf8')
 const varLib = (name: string) => join(machine.varLib, name)
 
+/** The servers have chosen free ports for their metrics, which replace those in the generated configuration. */
+function scrapeAsGenerated(): Promise<Prometheus> {
+  const config = parse(read('prometheus/prometheus.yml'))
+  for (const { targets, labels } of config.scrape_configs[0].static_configs) {
+    const { logFile } = ensemble.status.servers.find(({ id }) => String(id) === labels.member)!
+    const [, port] = /Started ServerConnector.*:(\d+)\}/.exec(readFileSync(logFile, 'utf8'))!
+    targets[0] = targets[0].replace(/\d+$/, port)
+  }
+  return startPrometheus(join(folder, 'out/prometheus'), config, varLib('prometheus/node-exporter/zkops-orders.prom'))
+}
+
+const dashboard = () => JSON.parse(read('prometheus/dashboard.json'))
+const panels = (atMs?: number, name = 'orders') => readPanels(dashboard(), prometheus!, name, atMs)
+const SCRAPED = { timeout: 60_000, interval: 500 }
+const UNKNOWN = {
+  Serving: ['Unknown'],
+  'Can lose': ['Unknown'],
+  Findings: ['Unknown: Unknown'],
+  'Disk space': ['Unknown'],
+  'Backup age': ['Unknown'],
+}
+
 /** /etc/cron.d: five fields, a user, a command that /bin/sh gets. */
-function cron(name: string): Promise<CliResult> {
+function cron(name: string, addedFlags = ''): Promise<CliResult> {
   const text = read(name)
   const path = /^PATH=(.*)$/m.exec(text)![1]!
   const line = /^(?:[\d*/,-]+ ){5}zkops (.+)$/m.exec(text)![1]!
-  return machine.run(['/bin/sh', '-c', line], path)
+  return machine.run(['/bin/sh', '-c', line + addedFlags], path)
 }
 
 /** %S is /var/lib for units of the system; nothing of the line is for a shell. */
@@ -129,8 +167,43 @@ describe('the generated checks', () => {
     expect(sample(metrics, 'zkops_check_status', 'check="all"')).toBe('0')
   })
 
+  testWith('prometheus')('the dashboard opens with a healthy ensemble', async () => {
+    await expect.poll(panels, SCRAPED).toMatchObject({
+      Serving: ['Yes'],
+      'Can lose': ['1'],
+      Findings: ['None: OK'],
+      'Backup age': ['Unknown'],
+    })
+  })
+
   testWith('promtool')('the emitted alarms are about these metrics, and off', async () => {
     await expectAlarms([])
+  })
+
+  testWith('prometheus')('every query of the dashboard has data, and an old or missing check is unknown', async () => {
+    const repo = join(folder, 'repo')
+    const backup = await zkops(['backup', 'create', ensemble.status.servers[0]!.config, '--repo', repo])
+    expect(backup.exitCode, backup.stderr).toBe(0)
+    await cron('prometheus/zkops-metrics-orders', ` --repo ${repo} --local --warn disk-usage=off`)
+
+    const panelsWithoutData = () =>
+      withSession({ connect: ensemble.connect, timeoutMs: 30_000 }, async (client) => {
+        await client.get('/zookeeper')
+        const shown = Object.entries(await panels())
+        return shown.filter(([, texts]) => texts.length === 0 || texts.join().includes('Unknown'))
+      })
+    await expect.poll(panelsWithoutData, SCRAPED).toEqual([])
+
+    const leader = ensemble.status.servers.find(({ state: role }) => role === 'leading')!.id
+    await expect.poll(panels, SCRAPED).toMatchObject({
+      Leader: [expect.stringMatching(`^server ${leader}: \\d+$`)],
+      'Voters in sync': ['voters: 3'],
+      Znodes: [1, 2, 3].map(() => expect.stringMatching(/^server \d: \d+$/)),
+    })
+    expect(await variableChoices(dashboard(), prometheus!, 'ensemble')).toEqual(['orders'])
+    // Prometheus finds samples for five minutes, so the healthy ones are still present at this time.
+    expect(await panels(Date.now() + 200_000)).toMatchObject({ ...UNKNOWN, 'Voters in sync': ['voters: 3'] })
+    expect(await panels(Date.now(), 'other')).toMatchObject({ ...UNKNOWN, 'Last check': ['Unknown'], Leader: [] })
   })
 
   test('a member was killed: cron mails it, the unit fails, Nagios and Icinga are critical, the metrics are 2', async () => {
@@ -165,6 +238,15 @@ describe('the generated checks', () => {
     await expectAlarms(['health.no-spare'])
   })
 
+  testWith('prometheus')('the first panels of the dashboard show the lost member', async () => {
+    await expect.poll(panels, SCRAPED).toMatchObject({
+      Serving: ['Yes'],
+      'Can lose': ['0'],
+      Findings: expect.arrayContaining(['health.no-spare: Critical', 'health.member-down: Warning']),
+      'Voters in sync': ['voters: 2'],
+    })
+  })
+
   test('Kubernetes: the generated probes pass on a running member and fail on a dead one', async () => {
     const of = async (id: number) => {
       const { clientPort } = ensemble.status.servers.find((one) => one.id === id)!
@@ -189,6 +271,22 @@ describe('the generated checks', () => {
     expect(await of(survivor)).toEqual([0, 0, 0])
     expect(await of(victim)).toEqual([1, 1, 1])
   })
+
+  test.runIf(FULL && shouldTestWith('prometheus'))(
+    'the dashboard shows a lost quorum, and a total outage',
+    async () => {
+      const [second, last] = [1, 2, 3].filter((id) => id !== victim)
+      await ensemble.kill(second)
+      await healthUntil(['--connect', ensemble.connect], ({ result }) => result.quorum!.serving === 0)
+      await cron('prometheus/zkops-metrics-orders')
+      await expect.poll(panels, SCRAPED).toMatchObject({ Serving: ['No'], 'Can lose': ['0'], Leader: [] })
+
+      await ensemble.kill(last)
+      await cron('prometheus/zkops-metrics-orders')
+      await expect.poll(panels, SCRAPED).toMatchObject({ Serving: ['No response'], Znodes: [] })
+      expect((await panels()).Findings).not.toContain('None: OK')
+    },
+  )
 })
 
 /** Which checks alarm by the emitted rules when Prometheus sees the emitted metrics for five minutes. */

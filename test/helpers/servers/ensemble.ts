@@ -21,6 +21,8 @@ export interface EnsembleOptions {
   readonly adminServer?: boolean
   readonly properties?: Readonly<Record<string, string | number>>
   readonly jvmFlags?: readonly string[]
+  /** Further entries of the class path. */
+  readonly libraries?: readonly string[]
 }
 
 /** Real servers in a temporary directory. `await using` kills them and deletes their files. */
@@ -48,7 +50,7 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
   const disablesAdmin = !options.adminServer && isAtLeast(installation.version, '3.5')
   const properties = { ...(disablesAdmin ? { 'admin.enableServer': 'false' } : {}), ...options.properties }
   const status = await up({
-    installation,
+    installation: { ...installation, classPath: [...installation.classPath, ...(options.libraries ?? [])] },
     name,
     dir: directory,
     members,

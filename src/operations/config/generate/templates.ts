@@ -97,7 +97,12 @@ function prepareTemplate(name: string, template: string, values: Readonly<Record
 
 /** A template that an earlier release ejected lacks the placeholders that were added since. Throws `input.*`. */
 export function hasPlaceholder(name: string, placeholder: string): boolean {
-  return readTextFile(templateFile(name)!, LIMITS.template).includes(`{{${placeholder}}}`)
+  return verbatim(name).includes(`{{${placeholder}}}`)
+}
+
+/** For a file without placeholders, in which braces belong to another program. Throws `input.*`. */
+export function verbatim(name: string): string {
+  return readTextFile(templateFile(name)!, LIMITS.template)
 }
 
 /** Throws `input.*` when a template cannot be read or its placeholders do not match the values. */

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { hostPort } from '../../../../support/host-port.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import type { NewFile } from '../files.ts'
-import { rendered } from '../templates.ts'
+import { rendered, verbatim } from '../templates.ts'
 import { connectString } from './client-addresses.ts'
 import { block, file, type MakeExtra, metricsPort, rejectExtra } from './extra.ts'
 
-/** The scrape configuration, alert rules, and a job for ensemble-wide metrics. */
+/** The scrape configuration, alert rules, a job for ensemble-wide metrics, and the Grafana dashboard. */
 export const prometheus: MakeExtra = (inputs) => {
-  const { name, members, generated, release } = inputs
+  const { name, members, generated, release, inventory } = inputs
   if (release.minor < 6) {
     rejectExtra(
       'prometheus',
@@ -28,11 +28,14 @@ export const prometheus: MakeExtra = (inputs) => {
   )
   const voters = members.filter(({ line }) => line.role === 'participant').length
   const connect = connectString(inputs)
-  const alerts = { name, connect, voters, majority: Math.floor(voters / 2) + 1 }
+  // A check that reaches the members through an address has the name of that address as its label `cluster`.
+  const cluster = inventory?.source.kind === 'host' ? (inventory.ensemble ?? inventory.name ?? connect) : connect
+  const alerts = { name, connect: cluster, voters, majority: Math.floor(voters / 2) + 1 }
   return [
     file('prometheus/prometheus.yml', rendered('prometheus/prometheus.yml', { name, targets: block(targets) })),
     file('prometheus/alerts.yml', rendered('prometheus/alerts.yml', alerts)),
     file(`prometheus/zkops-metrics-${name}`, rendered('prometheus/zkops-metrics', { name, connect })),
+    file('prometheus/dashboard.json', verbatim('prometheus/dashboard.json')),
   ]
 }
 
