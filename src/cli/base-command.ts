@@ -229,7 +229,7 @@ export abstract class ZkopsCommand extends Command {
     return {
       command: this.id ?? '',
       argv: this.argv,
-      takesSudo: 'sudo' in this.ctor.flags && !this.followsFiles,
+      takesSudo: this.ctor.flags?.sudo !== undefined && !this.followsFiles,
       program: programWords(process.env),
       selection,
       member,
