@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { LiveOptions, Target } from '../../src/config/inventory/target.ts'
+import { selectingFlags } from '../../src/config/inventory/target.ts'
 import { type Access, accessOf } from '../../src/ensemble/access.ts'
 import { sessionEndpoint } from '../../src/net/observe/source.ts'
 import { onWarning } from '../../src/support/warn.ts'
@@ -179,7 +180,9 @@ test('the inventory holds all settings, and flags replace them and are repeated 
   const clientConfig = properties('client.secure=false')
   const target = await find({ inventory, jaas, clientConfig, admin: { tlsServername: 'web' } })
   expect(target).toMatchObject({ connect: [{ port: 2181 }], tls: null })
-  expect(target.flags).toContain(`--client-config ${clientConfig} --jaas '${jaas}' --admin-tls-servername web`)
+  expect(selectingFlags(target)).toContain(
+    `--client-config ${clientConfig} --jaas '${jaas}' --admin-tls-servername web`,
+  )
   expect(await accessOf(target)).toMatchObject({
     sasl: { name: 'DIGEST-MD5' },
     admin: { tls: { servername: 'web' }, auth: { scheme: 'digest', credentials: 'web:hunter2' } },
@@ -215,7 +218,7 @@ test('with TLS settings, a session never uses plaintext', () => {
 })
 
 test('printed commands leave out a password that was typed after the user', async () => {
-  const flags = async (options: object) => (await find({ connect: 'a:1', ...options })).flags
+  const flags = async (options: object) => selectingFlags(await find({ connect: 'a:1', ...options }))
   expect(await flags({ authUser: 'ops:hunter2', admin: { authUser: 'web:hunter2' } })).toBe(
     ' --connect a:1 --auth-user ops --admin-auth-user web',
   )

@@ -43,14 +43,14 @@ test.each([
 ])('server 1 %s', (_, members, expected) => {
   const verdict = judgeStart(electionOf(members), 1)
   expect(verdict.answer === 'no' ? `${verdict.reason} ${verdict.holder.id}` : verdict.answer).toBe(expected)
-  expect(startOrderRefusal(verdict, [], '')?.code).toBe(expected === 'yes' ? undefined : 'refused.start-order')
-  expect(startOrderRefusal(verdict, ['older-data'], '')).toBeNull()
+  expect(startOrderRefusal(verdict, [])?.code).toBe(expected === 'yes' ? undefined : 'refused.start-order')
+  expect(startOrderRefusal(verdict, ['older-data'])).toBeNull()
   expect(lossOf(verdict) === undefined).toBe(expected === 'yes')
 })
 
 test('the refusal ends with the command that starts the member with the latest data', () => {
-  const { why } = startOrderRefusal(judgeStart(electionOf([up(5), up(5), down(9)]), 1), [], ' --ensemble prod')
-  expect(why).toMatch(/0x100000005.*0x100000009.*run: zkops data repair --ensemble prod --member 3$/)
+  const { why } = startOrderRefusal(judgeStart(electionOf([up(5), up(5), down(9)]), 1), [])
+  expect(why).toMatch(/0x100000005.*0x100000009.*run: zkops data repair --member 3$/)
 })
 
 test('a quorum is not completed while another target would reach a stopped voter', () => {
@@ -59,7 +59,7 @@ test('a quorum is not completed while another target would reach a stopped voter
   expect(verdictOf([up(5), up(), up()]).answer).toBe('yes')
   const wider = 'zkops data repair --connect ssh://zk1 --sudo --member 1'
   for (const own of [up(5), up(5, CUT)]) {
-    const { why } = startOrderRefusal(verdictOf([own, up(), down()]), [], '', wider)
+    const { why } = startOrderRefusal(verdictOf([own, up(), down()]), [], wider)
     expect(why).toContain('server 3 was not checked for later data')
     expect(why.endsWith(`run: ${wider}`)).toBe(true)
   }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { LiveOptions } from '../../src/config/inventory/target.ts'
+import { selectingFlags } from '../../src/config/inventory/target.ts'
 import { findInventory } from '../../src/ensemble/inventory/find.ts'
 import { passwordOf } from '../../src/ensemble/inventory/password.ts'
 import { readInventory } from '../../src/ensemble/inventory/read.ts'
@@ -77,7 +78,7 @@ describe('ensemble selection', () => {
       tls: { ca: join(root, 'ca.pem'), key: join(root, 'home/k.pem'), cert: '/c.pem', servername: null },
     })
     expect((await target({}, { ZKOPS_ENSEMBLE: 'staging' })).ensemble).toBe('staging')
-    expect((await target({}, { ZKOPS_ENSEMBLE: 'staging' })).flags).toBe(' --ensemble staging')
+    expect(selectingFlags(await target({}, { ZKOPS_ENSEMBLE: 'staging' }))).toBe(' --ensemble staging')
     expect((await target({ ensemble: 'prod' }, { ZKOPS_ENSEMBLE: 'staging' })).ensemble).toBe('prod')
     expect(await target({ connect: 'a:1' }, { ZKOPS_ENSEMBLE: 'staging' })).toMatchObject({
       ensemble: null,
@@ -315,7 +316,7 @@ describe('ZKOPS_CONNECT', () => {
 
   test('takes precedence over the inventory, and is kept in printed commands', async () => {
     write('work/zkops.yaml', TWO)
-    expect(await target({}, variable)).toMatchObject({ ensemble: null, flags: ' --connect other:2182' })
+    expect(selectingFlags(await target({}, variable))).toBe(' --connect other:2182')
   })
 
   test('yields to flags and to ZKOPS_ENSEMBLE, even to a misspelled one', async () => {

@@ -23,7 +23,7 @@ test('a failed exec keeps its address and remedy under a reworded message', asyn
   const member = { address: { id: 1, host: 'zk1' }, answer: null, failures } as unknown as ObservedMember
 
   const explained = explainedBy(member, { state: 'unknown', reason: 'no context', remedy: '' })
-  expect(explained.failures[0]!.message).toBe('cannot connect to zk1:2181 through exec: no context')
+  expect(explained.failures[0]!.message).toBe('cannot connect to zk1:2181 through its host: no context')
 
   const { unreported } = await queryMember({} as never, member, {} as never)
   expect(unreportedFindings('watches', [{ member, via: null, unreported }])).toMatchObject([{ remedy: RELAY_HINT }])

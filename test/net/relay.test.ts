@@ -167,7 +167,7 @@ test.each([
   const options = member(before)
   const error = await exchange({ host: HOST, port }, 'srvr', 'srvr', options).catch((thrown) => thrown)
   expect(error).toBeInstanceOf(RelayError)
-  expect(error.message).toBe(`cannot connect to ${HOST}:${port} through exec: ${why}`)
+  expect(error.message).toBe(`cannot connect to ${HOST}:${port} through its host: ${why}`)
   expect(await isListening(HOST, port, 30_000, options.routes)).toBeNull()
 })
 

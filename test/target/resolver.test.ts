@@ -2,11 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { otherHostsText, otherMembersText } from '../../src/cli/other-members.ts'
+import { otherHostsText, otherMembersText } from '../../src/cli/advice/other-members.ts'
 import { findDefaultInput, findTargetInput } from '../../src/target/default-input.ts'
 import { describeTarget } from '../../src/target/describe.ts'
 import { Resolver } from '../../src/target/resolver.ts'
 import { selectTargetSource } from '../../src/target/select.ts'
+import { RUNS } from '../helpers/cli/invocation.ts'
 
 let home: string
 let file: string
@@ -120,18 +121,15 @@ describe('without a path, an inventory', () => {
 })
 
 test('a result for some members has the commands for the others', () => {
-  const servers = [1, 2, 3].map((id) => ({ id, exec: 'ssh' }))
-  const df = { command: 'data:ls', argv: ['-c', 'ssh://zk2', '--sudo'] }
-  expect(otherMembersText(2, servers, df)?.split('\n')).toEqual([
+  const df = { ...RUNS.address, command: 'data:ls', argv: ['-c', 'ssh://zk2', '--sudo'] }
+  expect(otherMembersText(2, df)?.split('\n')).toEqual([
     'This covers only server 2. For the other members, run:',
     '  zkops data ls -c ssh://zk2 --sudo --member 1',
     '  zkops data ls -c ssh://zk2 --sudo --member 3',
   ])
-  expect(otherMembersText(1, servers.slice(0, 1), df)).toBeUndefined()
+  expect(otherMembersText(1, RUNS.member)).toBeUndefined()
 
-  const lint = { command: 'config:lint', argv: ['--detect', '--verbose'] }
-  expect(otherHostsText({ widerAddress: 'ssh://zk1' }, lint)).toMatch(
-    /run: zkops config lint --verbose --connect ssh:\/\/zk1 --sudo$/,
-  )
-  expect(otherHostsText({}, lint)).toBeUndefined()
+  const lint = { ...RUNS.member, command: 'config:lint', argv: ['--detect', '--verbose'] }
+  expect(otherHostsText(lint)).toMatch(/run: zkops config lint --verbose --connect ssh:\/\/zk1 --sudo$/)
+  expect(otherHostsText({ ...lint, widerAddress: undefined })).toBeUndefined()
 })

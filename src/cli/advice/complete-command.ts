@@ -110,7 +110,7 @@ function inserted({ syntax, args }: PrintedCommand, added: readonly Argument[]):
   const memberAt = args.findIndex(({ flag }) => flag === 'member')
   const firstFlagAt = args.findIndex(({ flag }) => flag !== undefined)
   const separatorAt = args.findIndex(({ text }) => text === ' --')
-  const positions = FILE_COMMAND.test(syntax.id) ? [memberAt, firstFlagAt, separatorAt] : [separatorAt]
+  const positions = [memberAt, FILE_COMMAND.test(syntax.id) ? firstFlagAt : -1, separatorAt]
   return args.toSpliced(positions.find((position) => position >= 0) ?? args.length, 0, ...added)
 }
 

@@ -77,7 +77,7 @@ type ConnectionNeeds = Pick<SessionOptions, 'tls' | 'sasl'> & { readonly isRelay
 function missingNativeFeature({ tls, sasl, isRelayed }: ConnectionNeeds): string | undefined {
   if (tls != null) return 'TLS'
   if (sasl != null) return 'SASL'
-  return isRelayed ? 'connections through exec' : undefined
+  return isRelayed ? 'connections through the host' : undefined
 }
 
 /**

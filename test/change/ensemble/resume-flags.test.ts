@@ -6,6 +6,7 @@ import { changeStatus } from '../../../src/change/ensemble/status.ts'
 import { portableFlags } from '../../../src/change/ensemble/unfinished.ts'
 import { emptyPlan } from '../../../src/support/change.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
+import { forProd } from '../../helpers/cli/invocation.ts'
 
 const LOGIN = ' --ensemble prod --auth-user super --password-file /pw'
 
@@ -13,7 +14,7 @@ function resumeOf(kind: string, undo: string, flags?: string): string | null {
   const by = { ...journalAuthor(), pid: 0 }
   const head = { id: 'j', kind, ensemble: 'prod', members: [], startedAt: '', by, data: null, file: '', entries: [] }
   const journal: Journal = { ...head, plan: emptyPlan(kind, {}, undo), ...(flags === undefined ? {} : { flags }) }
-  return changeStatus(journal, ' --ensemble prod').resume
+  return forProd(changeStatus(journal).resume!)
 }
 
 test('the resume command has the flags of the change, not those of the status command', () => {

@@ -122,9 +122,7 @@ describe('a rule without its data', () => {
       `not checked: ${count} rules, including disk-usage; to check more, ${result.toCheckMore}`,
     ])
     expect(lines).toHaveLength(7)
-    expect((await check('--verbose')).stdout).toMatch(
-      /^not checked: disk-usage, .* \(no access to the host; use --local/m,
-    )
+    expect((await check('--verbose')).stdout).toMatch(/^not checked: disk-usage, .* \(no access to the host\)/m)
     expect((await check('--format', 'nagios')).stdout).toMatch(/^info health.not-checked: not checked: disk-usage, /m)
     const exported = series((await check('--format', 'prometheus')).stdout)
     expect(exported.get(`zkops_check_status{cluster="${connect}",check="health.disk-usage"}`)).toBe(3)

@@ -66,7 +66,7 @@ test.runIf(FULL).concurrent('a session that gets no reply through its relay name
     expect({ exitCode, stdout, stderr }).toEqual({
       exitCode: 4,
       stdout: '',
-      stderr: expect.stringMatching(/error: .* through exec/),
+      stderr: expect.stringMatching(/error: .* through its host/),
     })
   }
 })

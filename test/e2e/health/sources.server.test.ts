@@ -88,7 +88,7 @@ async function expectUnseen({ result }: Verdict, id: number, config: string): Pr
   expect(result.quorum).toEqual({ voters: 3, needed: 2, serving: leads ? 3 : 1, canLose: leads ? 1 : 0 })
   const blind = result.findings.find(({ code }) => code === 'health.blind')
   expect(blind?.message).toMatch(/^server \d and server \d do not report anything: no client port is known$/)
-  expect(blind?.remedy).toContain('ports.client in zkops.yaml')
+  expect(blind?.remedy).toMatch(/ports\.client in the file that "zkops init/)
   const { stdout } = await zkops(['ensemble', 'status', '--config', config])
   const others = leads
     ? `3 of 3 voters synced; can lose 1; leader ${id}`

@@ -63,7 +63,7 @@ describe('through exec', () => {
   test('one name that does not resolve is still reported', async () => {
     const { status, messages } = await (await deployment({ hosts: ['localhost', 'zk2.invalid', 'localhost'] })).check()
     expect(status).toBe('warning')
-    expect(messages).toEqual(['server 2 is reachable only through exec: zk2.invalid does not resolve on this host'])
+    expect(messages).toEqual(['server 2 is reachable only through its host: zk2.invalid does not resolve on this host'])
   })
 
   test('a stopped server is down, and one whose exec fails is unknown', async () => {
@@ -75,7 +75,7 @@ describe('through exec', () => {
     })
     const { states, messages } = await failing.check()
     expect(states).toEqual(['unknown', 'following', 'leading'])
-    expect(messages).toEqual([expect.stringContaining('through exec: Forbidden')])
+    expect(messages).toEqual([expect.stringContaining('through its host: Forbidden')])
   })
 
   test('the state is unknown if every exec fails', async () => {
@@ -117,7 +117,7 @@ describe('host checks', () => {
     ])
     expect(await zkops(...CRON, '--no-local')).toMatchObject({ exitCode: 0, stdout: '' })
     for (const flags of [[], ['--no-local']]) {
-      expect((await zkops('health', 'check', '--verbose', ...flags)).stdout).not.toContain('use --local')
+      expect((await zkops('health', 'check', '--verbose', ...flags)).stdout).not.toContain('no access to the host')
     }
   })
 
@@ -135,8 +135,8 @@ describe('host checks', () => {
   test.runIf(FULL)('a slow run does not advise setting exec', async () => {
     const { zkops } = await deployment({ hosts, before: 'sleep 60' })
     const { stdout } = await zkops('health', 'check', '--json')
-    expect(stdout).toContain('no result from exec')
-    expect(stdout).not.toMatch(/set exec|or exec in/)
+    expect(stdout).toContain('no result from the host')
+    expect(stdout).not.toMatch(/set .?exec/i)
   })
 })
 

@@ -155,11 +155,9 @@ test.each([
 test('no --accept allows the restart of the only copy, and that refusal comes first', () => {
   const member = memberAfter([standalone, logs(), (m) => Object.assign(m.survey.dataDir.store, { writable: DENIED })])
   for (const accept of [[], Object.keys(REFUSALS)]) {
-    expect(firstRefusal(judgeMember(member, [], { flags: ' --ensemble prod', servers: [] }), accept)).toMatchObject({
+    expect(firstRefusal(judgeMember(member, [], { servers: [] }), accept)).toMatchObject({
       code: 'refused.forgetful',
-      why: expect.stringMatching(
-        /^do not stop server 1: .*: zkops data repair --ensemble prod --member 1 --remedy data.save-tree$/,
-      ),
+      why: expect.stringMatching(/^do not stop server 1: .*: zkops data repair --member 1 --remedy data.save-tree$/),
     })
   }
 })

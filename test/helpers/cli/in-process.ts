@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { packageRoot } from '../../../src/support/package-root.ts'
+import { checkPrinted } from './printed.ts'
 import type { CliOptions, CliResult } from './run.ts'
 
 const EVENTS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'exit'] as const
@@ -25,7 +26,7 @@ replace(fs, 'writeSync', (fd: number, ...rest: [Uint8Array, number, number]) => 
 export function zkopsInProcess(args: readonly string[], cwd?: string, env?: CliOptions['env']): Promise<CliResult> {
   const result = queue.then(() => runCommand(args, cwd, env))
   queue = result.catch(() => {})
-  return result
+  return result.then((output) => checkPrinted(['zkops', ...args], output))
 }
 
 async function runCommand(args: readonly string[], cwd = process.cwd(), env?: CliOptions['env']): Promise<CliResult> {

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { packageRoot } from '../../../src/support/package-root.ts'
+import { checkPrinted } from './printed.ts'
 
 export const ROOT = packageRoot()
 export const BIN = `${ROOT}/bin/run.js`
@@ -57,7 +58,7 @@ export function leftovers(directory: string): string[] {
 
 /** Runs any program and collects its output. */
 export function run(command: string, args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
-  return new Promise((resolve, reject) => {
+  const result = new Promise<CliResult>((resolve, reject) => {
     const child = spawn(command, args, {
       cwd: options.cwd,
       env: { ...process.env, NODE_ENV: undefined, ...options.env } as NodeJS.ProcessEnv,
@@ -75,4 +76,5 @@ export function run(command: string, args: readonly string[], options: CliOption
     child.stdin.on('error', () => {})
     child.stdin.end(options.input ?? '')
   })
+  return result.then((output) => checkPrinted([command, ...args], output))
 }

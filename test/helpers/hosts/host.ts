@@ -1,9 +1,11 @@
 /* Commands, files and firewall rules on one test host. */
+
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { systemErrorCode } from '../../../src/support/errors.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
+import { checkPrintedByLine } from '../cli/printed.ts'
 import type { CliResult } from '../cli/run.ts'
 import { PATH } from './namespace.ts'
 import { until } from './until.ts'
@@ -84,7 +86,7 @@ export class Host {
       child.once('error', reject)
       child.once('close', (exitCode, signal) => {
         closed = true
-        resolve({ exitCode, signal, stdout: text.stdout, stderr: text.stderr })
+        resolve(checkPrintedByLine(line, { exitCode, signal, stdout: text.stdout, stderr: text.stderr }))
       })
     })
     return {

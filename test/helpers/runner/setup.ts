@@ -1,5 +1,6 @@
 import { afterEach } from 'vitest'
 import { allowScriptTime } from '../../../src/net/remote/time-limit.ts'
+import { takePrintedProblems } from '../cli/printed.ts'
 import { stateHome } from './state-home.ts'
 import { restoreEnvironment } from './worker-environment.ts'
 
@@ -13,4 +14,6 @@ Object.assign(globalThis, { oclif: { enableAutoTranspile: false } })
 afterEach(() => {
   process.exitCode = undefined
   allowScriptTime(0)
+  const problems = takePrintedProblems()
+  if (problems.length > 0) throw new Error(`zkops printed advice that does not work:\n${problems.join('\n')}`)
 })

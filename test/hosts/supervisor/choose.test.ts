@@ -59,7 +59,7 @@ test.each([
   ['a stopped server', { state: 'absent', files: { config: {} } }, false, undefined],
   ['a stopped installation beside an embedded server', { state: 'absent', files: { config: {} } }, true, /embedded/],
   ['a host without the server', { state: 'absent', files: {} }, false, /no such server/],
-  ['hidden processes', { state: 'unknown', files: { config: {} } }, false, /cannot see/],
+  ['hidden processes', { state: 'unknown', files: { config: {} } }, false, /only root can see/],
 ])('the survey of %s', (_, survey, responds, why) => {
   expect(whyUnseen(survey, responds)).toEqual(why && expect.stringMatching(why))
 })

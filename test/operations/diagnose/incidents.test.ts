@@ -1,9 +1,11 @@
 /* Incidents are told apart by time, and judged against the present state. */
+
 import { expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnosePage } from '../../../src/render/diagnose/page.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
+import { GET_ROOT } from '../../../src/support/advice.ts'
 import { bundle } from '../../helpers/builders/bundle.ts'
 import { diagnoseFiles, frame, record } from '../../helpers/fixtures/server-logs.ts'
 
@@ -157,6 +159,6 @@ test('the stored cause of a problem decides, whatever its wording, and stays out
   const member = { hostname: null, process: 'unknown', answered: false, problems, problemCauses }
   const { present, findings, collections } = await collected(QUIET, SECOND_DOWN, member)
   expect(present!.members[1]!.condition).toBe('dark')
-  expect(findings.find(({ message }) => message.endsWith('no log was found'))!.remedy).toMatch(/^Pass --sudo/)
+  expect(findings.find(({ message }) => message.endsWith('no log was found'))!.remedy).toContain(GET_ROOT.slice(1))
   expect(collections![0]!.members[1]).not.toHaveProperty('problemCauses')
 })

@@ -24,7 +24,7 @@ const fault = (code, id, more = {}) => ({
 
 function recoveryOf(states, findings = [fault('health.no-spare')], more = {}) {
   const members = states.map((one, i) => ({ id: i + 1, host: `zk${i + 1}`, epoch: 2, hasData: true, ...one }))
-  const target = { flags: '', servers: members.map(({ id }) => ({ id, exec: 'ssh' })) }
+  const target = { servers: members.map(({ id }) => ({ id, exec: 'ssh' })) }
   const listed = new Map(members.map(({ id, entries = members.length }) => [id, entries]))
   const evidence = { present: { members }, observed: members, hosts: members, servers: [], listed, bundleFlags: '' }
   return planRecovery(findings, { ...evidence, target, collected: target, ...more }).recovery
@@ -159,7 +159,7 @@ test('with exec, the hosts are read before anything is changed', () => {
 })
 
 test('without exec, each step on a host has its condition', () => {
-  const target = { flags: ' --connect zk2:2181', servers: [] }
+  const target = { given: { connect: 'zk2:2181' }, servers: [] }
   const steps = recoveryOf(...SPLIT, {
     collected: undefined,
     bundleFlags: undefined,
@@ -168,12 +168,12 @@ test('without exec, each step on a host has its condition', () => {
     target,
   })
   expect(steps.map(({ manual, command }) => manual ?? command).join('\n')).toMatch(
-    /^On the host of server 1, if .*stop.*\n.*server\.N.*\n.*data\.resync --connect zk2:2181.*only after.*\nzkops health check --connect zk2:2181$/,
+    /^On the host of server 1, if .*stop.*\n.*server\.N.*\n.*data\.resync --connect zk2:2181.*only after.*\nzkops health check$/,
   )
 })
 
 test('without exec, the order of the starts is decided before any of them', () => {
-  const target = { flags: ' --connect zk2:2181', servers: [] }
+  const target = { given: { connect: 'zk2:2181' }, servers: [] }
   const byHand = { collected: undefined, bundleFlags: undefined, hosts: [], listed: undefined, target }
   expect(recoveryOf([DOWN, DOWN, DOWN], undefined, byHand)[0].manual).toContain('highest zxid first')
   expect(recoveryOf([DOWN, LEADER, FOLLOWER], undefined, byHand)[0].manual).not.toContain('highest zxid')
@@ -262,7 +262,7 @@ test.each([
     ['zkops data repair --member 1 --remedy data.save-tree'],
   ],
 ])('the recovery of a pod with %s', (_, state, finding, expected) => {
-  const collected = { flags: '', servers: [{ id: 1, host: 'zk1', exec: 'kubectl exec -i zk-0 -- sh -c' }] }
+  const collected = { servers: [{ id: 1, host: 'zk1', exec: 'kubectl exec -i zk-0 -- sh -c' }] }
   expect(textsOf(recoveryOf([state, LEADER, FOLLOWER], [finding], { collected }))).toEqual([
     ...expected,
     'zkops health check',

@@ -69,12 +69,16 @@ const everyMember = (edit: MemberEdit): RuleCase['members'] => ({ 1: edit, 2: ed
 
 test.each<[string, Partial<RuleCase>, RegExp]>([
   ['only srvr is allowed', { members: everyMember({ answer: BLOCKED }) }, /^add .* to 4lw.commands.whitelist/],
-  ['the AdminServer answers', { members: everyMember({ answer: { ...BLOCKED, via: 'admin' } }) }, /set exec/],
+  [
+    'the AdminServer answers',
+    { members: everyMember({ answer: { ...BLOCKED, via: 'admin' } }) },
+    /access to the hosts/,
+  ],
   ['all commands are allowed', {}, /^enable the AdminServer/],
 ])('names the step that adds most if %s', (_when, one, step) => {
   const { view, found } = findings(one)
   // The summary names disk-usage, so its step comes first.
-  expect(checksOf(view, RULES, limits, found).toCheckMore).toMatch(/set exec/)
+  expect(checksOf(view, RULES, limits, found).toCheckMore).toMatch(/access to the hosts/)
   const withoutDisks = RULES.filter(({ code }) => code !== 'health.disk-usage')
   const { checks, toCheckMore } = checksOf(view, withoutDisks, limits, found)
   expect(toCheckMore).toMatch(step)

@@ -18,6 +18,7 @@ import { HEALTH_FINDINGS } from '../../../src/operations/health/findings.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
 import { healthNagios } from '../../../src/render/health/nagios.ts'
 import { createCertificates } from '../../helpers/certificates/client-tls.ts'
+import { forProd } from '../../helpers/cli/invocation.ts'
 import { run } from '../../helpers/cli/run.ts'
 import { findTarget } from '../../helpers/cli/target.ts'
 import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
@@ -147,12 +148,12 @@ test('Nagios output keeps the problems within one NRPE packet, and drops metrics
 test('every command in a remedy receives the target flags', () => {
   const named = Object.entries({ ...HEALTH_FINDINGS, ...CANARY_FINDINGS }).filter(([, { remedy }]) =>
     // An offline command runs on the member, which has no inventory.
-    /zkops (?!that|data repair|health check --local)\w/.test(remedy),
+    /zkops (?!that|access|the rights|data repair|health check --local)\w/.test(remedy),
   )
   expect(named.length).toBeGreaterThan(10)
   for (const [code] of named) {
     const remedy = CANARY_REMEDIES[code] ?? RULES.find((rule) => rule.code === code)!.remedy
-    expect(remedyText(remedy, { flags: ' --ensemble prod' })).toMatch(
+    expect(forProd(remedyText(remedy, {}))).toMatch(
       /: zkops [a-z /-]+ --ensemble prod$|"zkops roll restart --ensemble prod"/,
     )
   }

@@ -47,7 +47,7 @@ test.each([
   ['docker exec -i zk-{id} sh -c', 'zkops help templates'],
   ['docker compose exec -T zk{id} sh -c', 'zkops help templates'],
   ['kubectl exec -i {pod} -- sh -c', 'zkops help resize-a-statefulset'],
-  [null, 'server 2 (zk2) has no exec'],
+  [null, 'no access to the host of server 2'],
 ])('no server is created through %s', (exec, text) => {
   expect(platformRefusal([executor(1), executor(2, exec)])?.why).toContain(text)
 })
@@ -93,7 +93,7 @@ test("the generated files must open the inventory's TLS port", () => {
 
 test('a restore needs every voter', () => {
   expect(absentRefusal([2, 3], new Map([[2, { message: 'no route' }]]), [executor(2)])?.why).toContain(
-    'server 2 (zk2) cannot be examined: no route; server 3 is not in zkops.yaml',
+    'server 2 (zk2) cannot be examined: no route; server 3 is not among the servers of the target',
   )
   expect(absentRefusal([], new Map(), [])).toBeNull()
 })

@@ -56,8 +56,7 @@ function ensemble(
   const observe = async () => ({ members, membership: null })
   return {
     state,
-    run: () =>
-      request(STEP, 5n, { sessions, flags: ' --ensemble prod', observe, signal: new AbortController().signal }),
+    run: () => request(STEP, 5n, { sessions, observe, signal: new AbortController().signal }),
   }
 }
 
@@ -148,7 +147,7 @@ describe('a request after which no session can be opened', () => {
     expect(code).toBe('stopped.undecided')
     expect(message).toContain('no member can be reached from here; the state is unknown')
     expect(`${message} ${hint}`).not.toMatch(/start|0x5|recover/i)
-    expect(hint).toContain('zkops reconfig resume --ensemble prod')
+    expect(hint).toContain('zkops reconfig resume')
   })
 
   test('members that refuse connections are down, and recover is named', async () => {

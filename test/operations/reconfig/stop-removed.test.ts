@@ -29,7 +29,7 @@ test('skips a completed step, and leaves a server running unless stopping it is 
     signal,
     withLock: (work) => work({ session: null, keep: () => Promise.reject(new Error('the lock is not needed')) }),
   }
-  const seen = { target: { flags: '' } } as EnsembleObservation
+  const seen = { target: {} } as EnsembleObservation
   const result = await runChange(change, (run) => stopRemoved(stops, proofs, { seen, run, done: new Set([1]), signal }))
   expect(ran).toEqual([5])
   expect(result).toMatchObject({

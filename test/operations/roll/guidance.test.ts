@@ -4,13 +4,14 @@ import { MEMBER_CHANGE } from '../../../src/cli/flags/member-change.ts'
 import ReconfigAdd from '../../../src/commands/reconfig/add.ts'
 import RollRestart from '../../../src/commands/roll/restart.ts'
 import { configOf } from '../../../src/operations/roll/member-config.ts'
+import { NEEDS_HOSTS } from '../../../src/support/advice.ts'
 
-test('without exec, a change of zoo.cfg prints the command that creates the inventory', async () => {
+test('without exec, a change of zoo.cfg asks for access to the hosts', async () => {
   const member = { id: 1, address: { host: 'zk1.invalid' } } as RollMember
   // The mock has what is read before any host is contacted.
   const env = { found: { target: { servers: [] } }, actions: { executor: () => ({ exec: null }) } }
   await expect(configOf(member, env as never)).rejects.toMatchObject({
-    hint: expect.stringMatching(/run: zkops init ssh:\/\/zk1\.invalid --sudo$/),
+    hint: NEEDS_HOSTS,
   })
 })
 

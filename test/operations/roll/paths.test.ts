@@ -27,7 +27,7 @@ function scene(given: Case): readonly [RollView, Parameters<typeof checkPaths>[2
   const ports = { quorum: 2888, election: 3888 }
   const servers = view.members.map(({ id }) => ({ id, host: `zk${id}`, exec, config: null, ports, addresses: [] }))
   const phase = { newConfig: () => (newConfig === undefined ? undefined : Buffer.from(newConfig)) }
-  const found = { target: { servers, timeoutMs: 5000, flags: '' } }
+  const found = { target: { servers, timeoutMs: 5000 } }
   const roll = {
     found,
     observer: { first: view },
@@ -128,7 +128,7 @@ describe('a roll is allowed', () => {
     [
       'without exec',
       { exec: null },
-      'not checked: the paths to the quorum and election ports from servers 1, 2, 3 (no exec',
+      'not checked: the paths to the quorum and election ports from servers 1, 2, 3 (no way to its host',
     ],
     ['if an exec fails', { failing: [2] }, 'from server 2 (exit status 255)'],
     [

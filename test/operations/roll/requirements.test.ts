@@ -33,9 +33,8 @@ function check({
     properties: new Map(Object.entries(properties)),
     propertiesSeen: seen,
   }))
-  const flags = ' --ensemble prod'
   const { refused, findings } = checkJava(runtimes, releaseOf(to)!, accept)
-  const changes = upgradeChanges(runtimes, releaseOf(to)!, flags)
+  const changes = upgradeChanges(runtimes, releaseOf(to)!)
   return {
     refused,
     findings: [...findings, ...changes.filter(({ code }) => /admin|sasl|purge|metrics|not-seen/.test(code))],
@@ -78,7 +77,7 @@ test('settings that could not be read are reported as not confirmed', () => {
     { code: 'roll.upgrade-java' },
     {
       message: expect.stringContaining('could not be confirmed'),
-      remedy: expect.stringContaining('zkops roll config --set admin.enableServer=true --ensemble prod'),
+      remedy: expect.stringContaining('zkops roll config --set admin.enableServer=true'),
     },
     { code: 'roll.upgrade-sasl', severity: 'info', message: expect.stringContaining('not checked') },
   ])

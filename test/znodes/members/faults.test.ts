@@ -50,7 +50,7 @@ async function compare(...given: Quirks[]) {
   const members = [1, 2, 3].map(
     (id) => ({ address: { id, host: 'zk', clientPort: id }, answer }) as unknown as ObservedMember,
   )
-  const target = { tls: null, flags: '', timeoutMs: 1000 } as Target
+  const target = { tls: null, timeoutMs: 1000 } as Target
   const trees = await compareTrees(members, { path: '/' }, { target, auth: null, signal: new AbortController().signal })
   const evidence = ['1', '2', '3'].map((name) => ({ name, zxid: 9n }))
   const verdict = judgeData(evidence, trees.evidence)
@@ -96,6 +96,6 @@ test('reports that a release without digests cannot be compared', () => {
   const members = [1, 2].map((id) => ({ address: { id, host: 'zk' }, answer: {} }) as unknown as ObservedMember)
   const evidence = ['1', '2'].map((name) => ({ name, zxid: 9n, line: '3.5', digests: new Map() }))
   const verdict = judgeData(evidence)
-  const [finding] = dataFindings({ members, evidence, sampled: verdict, trees: null, verdict }, { flags: '' } as Target)
+  const [finding] = dataFindings({ members, evidence, sampled: verdict, trees: null, verdict }, {} as Target)
   expect(finding!.message).toBe('cannot compare server 1: ZooKeeper 3.5 records no digests')
 })

@@ -7,7 +7,7 @@ import { checkMemberData, checkResultFor } from '../../../src/znodes/members/gat
 
 vi.mock('../../../src/znodes/members/compare.ts')
 
-const target = { flags: ' --connect zk1:2181', servers: [] } as Target
+const target = { servers: [] } as Target
 
 /** One letter for each member, from id 1. Equal letters are equal digests, a capital is an observer, and - has none. */
 function comparisonOf(letters: string): MemberComparison {
@@ -41,7 +41,7 @@ test.each([
 ])('a change that %s', (_, letters, leaving, joiningOrPromoted, differing, resolvesDivergence) => {
   const answer = checkResultFor(comparisonOf(letters), { target, leaving, joiningOrPromoted })
   expect(answer).toMatchObject({ answer: 'no', differing, resolvesDivergence })
-  expect(answer.detail).toContain('"zkops ensemble divergence --trees --connect zk1:2181"')
+  expect(answer.detail).toContain('"zkops ensemble divergence --trees"')
 })
 
 test.each([

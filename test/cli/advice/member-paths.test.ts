@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { given } from '../../src/datadir/resolve/fact.ts'
-import type { Layout } from '../../src/datadir/resolve/layout.ts'
-import { withMemberCommands } from '../../src/input/member/commands.ts'
+import { completeText } from '../../../src/cli/advice/complete.ts'
+import { RUNS } from '../../helpers/cli/invocation.ts'
 
-const members = [1, 2].map((id) => {
-  const [root, data, logs] = [`/t/${id}`, `/t/${id}/data`, `/t/${id}/it's logs`]
-  const facts = { dataDir: given(data, ''), dataLogDir: given(logs, ''), config: given(`${root}/zoo.cfg`, '') }
-  return { id, layout: { ...facts, root, snapshots: `${data}/version-2`, logs: `${logs}/version-2` } as Layout }
+const copies = [1, 2].map((id) => {
+  const [root, dataDir, logs] = [`/t/${id}`, `/t/${id}/data`, `/t/${id}/it's logs`]
+  const logDirectories = [logs, `${logs}/version-2`]
+  return { id, root, dataDir, snapshots: `${dataDir}/version-2`, logDirectories, config: `${root}/zoo.cfg` }
 })
+const completed = (text) => completeText(text, { ...RUNS.inventory, copies })
 const LOGS = String.raw`'/t/1/it'\''s logs'`
 
 test.each([
@@ -26,9 +26,7 @@ test.each([
   ['zkops config lint /t/1/zoo.cfg --check-files', 'zkops config lint @ 1'],
   ['zkops snapshot verify /t/2/data/version-2/snapshot.5', 'zkops data ls @ 2 --verify'],
 ])('%s selects the member', (text, expected) => {
-  expect(withMemberCommands(text, members, ' --ensemble prod')).toBe(
-    expected.replaceAll('@', '--ensemble prod --member'),
-  )
+  expect(completed(text)).toBe(expected.replaceAll('@', '--ensemble prod --member'))
 })
 
 test.each([
@@ -38,5 +36,5 @@ test.each([
   `zkops log diff /t/1/data/version-2 ${LOGS}`,
   'zkops snapshot build /t/1/data --output /t/1/restored',
 ])('%s has no equivalent with --member', (text) => {
-  expect(withMemberCommands(text, members, '')).toBe(text)
+  expect(completed(text)).toBe(text)
 })

@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest'
+import { permissionHint } from '../../../src/cli/advice/access.ts'
+import { completeText } from '../../../src/cli/advice/complete.ts'
+import { NEEDS_HOSTS, NEEDS_ROOT } from '../../../src/support/advice.ts'
+import { RUNS } from '../../helpers/cli/invocation.ts'
+
+const hinted = (code, more) => permissionHint(code, '', { ...RUNS.member, ...more })?.replace(/.*run: /, '')
+
+test('repeats a command with root only if it lacked root and that may help', () => {
+  const history = { command: 'log:history', argv: ['--', '/a b'] }
+  expect(hinted('input.unreadable', history)).toBe("zkops log history --sudo -- '/a b'")
+  expect(hinted('input.unreadable', { command: 'log:tail', argv: ['-f'], takesSudo: false })).toBe(
+    'sudo zkops log tail -f',
+  )
+  expect(hinted('input.unreadable', { lacksRoot: false })).toBeUndefined()
+  expect(hinted('refused.loss', {})).toBeUndefined()
+  expect(permissionHint('input.unreadable', NEEDS_ROOT, RUNS.member)).toBeUndefined()
+})
+
+test.each([
+  ['inventory', [], /^Set "exec: ssh .*" in \/etc\/zkops\.yaml\.$/],
+  ['address', [], /^Check that each member can be reached like the one in the address\.$/],
+  ['port', ['-c', 'zk1:2181', '--yes'], /^Run: zkops roll restart --yes --connect ssh:\/\/zk1 --sudo$/],
+  ['member', ['--member', '2', '--sudo'], /^Run: zkops roll restart --member 2 --connect ssh:\/\/zk1 --sudo$/],
+  [
+    'member',
+    [],
+    /^Run "zkops roll restart --member 1 --sudo" for this member alone, .*: zkops roll restart --connect ssh:\/\/zk1 --sudo$/,
+  ],
+])('a roll by %s with %j learns how to reach the hosts', (route, argv, advice) => {
+  expect(completeText(NEEDS_HOSTS, { ...RUNS[route], command: 'roll:restart', argv })).toMatch(advice)
+})
+
+test('root is asked for in the way of the target', () => {
+  expect(completeText(NEEDS_ROOT, { ...RUNS.member, command: 'data:ls' })).toBe('Run: zkops data ls --sudo')
+  expect(completeText(NEEDS_ROOT, RUNS.inventory)).toMatch(/^Let exec in \/etc\/zkops\.yaml run as root/)
+  expect(completeText(NEEDS_ROOT, RUNS.address)).toMatch(/^Check the permissions of the user/)
+})
+
+test.each(['Set logs in zkops.yaml.', 'In zkops.yaml, set stop.', 'Delete its entry from zkops.yaml.'])(
+  'without an inventory, "%s" offers zkops init',
+  (text) => {
+    for (const route of ['address', 'member', 'port']) {
+      expect(completeText(text, RUNS[route])).toBe(
+        text.replace('zkops.yaml', 'the file that "zkops init ssh://zk1 --sudo" saves'),
+      )
+    }
+    expect(completeText(text, RUNS.inventory)).toBe(text)
+  },
+)

@@ -1,0 +1,92 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { completeResult, completeText } from '../../../src/cli/advice/complete.ts'
+import { programWords } from '../../../src/cli/advice/invocation.ts'
+import { RUNS } from '../../helpers/cli/invocation.ts'
+import { printedProblems } from '../../helpers/cli/printed.ts'
+
+const SSH = '--connect ssh://zk1 --sudo'
+
+test.each([
+  ['inventory', 'Run: zkops roll resume', 'Run: zkops roll resume --ensemble prod'],
+  ['address', 'Run "zkops health certs", then retry.', `Run "zkops health certs ${SSH}", then retry.`],
+  ['address', 'Run zkops reconfig resume to continue.', `Run zkops reconfig resume ${SSH} to continue.`],
+  ['address', 'zkops data repair --member 2 --plan 1', `zkops data repair ${SSH} --member 2 --plan 1`],
+  ['address', 'zkops data doctor', `zkops data doctor ${SSH} --member ID`],
+  ['address', 'zkops data compare', `zkops data compare ${SSH}`],
+  ['address', "zkops znode get -- '/a b'", `zkops znode get ${SSH} -- '/a b'`],
+  ['member', 'zkops data repair --member 1', 'zkops data repair --member 1'],
+  ['member', 'zkops data repair --member 3', `zkops data repair ${SSH} --member 3`],
+  ['port', 'zkops ensemble status', 'zkops ensemble status --connect zk1:2181'],
+])('by %s, %s', (route, text, expected) => {
+  expect(completeText(text, RUNS[route])).toBe(expected)
+})
+
+test.each([
+  'zkops help recover',
+  'zkops data doctor /var/lib/zookeeper',
+  'zkops roll resume --inventory /other.yaml',
+  'zkops cannot follow the server',
+  "0 * * * * zkops backup create, or 'zkops health check'",
+])('%s is left as it is', (text) => {
+  expect(completeText(text, RUNS.address)).toBe(text)
+})
+
+test('a command is about the member of its finding, or else about that of the run', () => {
+  const result = { next: 'zkops data doctor', findings: [{ code: 'a', member: '3', remedy: 'zkops data doctor' }] }
+  expect(completeResult(result, { ...RUNS.inventory, member: 2 })).toMatchObject({
+    next: 'zkops data doctor --ensemble prod --member 2',
+    findings: [{ remedy: 'zkops data doctor --ensemble prod --member 3' }],
+  })
+})
+
+test('the text of users is never changed', () => {
+  const text = 'run: zkops roll restart'
+  const result = { data: text, path: text, window: { why: text }, children: [text] }
+  expect(completeResult(result, RUNS.address)).toBe(result)
+})
+
+test.each([
+  [{}, 'zkops'],
+  [{ SUDO_COMMAND: '/bin/bash' }, 'zkops'],
+  [{ SUDO_COMMAND: '/usr/bin/zkops doctor', PATH: '/usr/bin' }, 'sudo zkops'],
+  [{ SUDO_COMMAND: '/usr/bin/zkops doctor', PATH: '/usr/bin', USER: 'zk' }, 'sudo -u zk zkops'],
+  [{ SUDO_COMMAND: '/opt/bin/zkops doctor', PATH: '/usr/bin' }, 'sudo /opt/bin/zkops'],
+  [{ SUDO_COMMAND: '/usr/bin/env PATH=/opt/bin zkops doctor' }, 'sudo env "PATH=$PATH" zkops'],
+])('with %j, a command begins with %s', (environment, program) => {
+  expect(programWords(environment)).toBe(program)
+  expect(completeText('Run: zkops roll resume', { ...RUNS.member, program })).toBe(`Run: ${program} roll resume`)
+})
+
+test('sudo is not carried over to an address, because root has other ssh keys', () => {
+  const run = { ...RUNS.member, program: 'sudo zkops' }
+  expect(completeText('zkops data repair --member 2', run)).toBe(`zkops data repair ${SSH} --member 2`)
+})
+
+test('completing a text twice changes nothing, and never removes a character', () => {
+  const pieces = fc.constantFrom(
+    ...['zkops ', 'data repair', 'roll restart', 'znode get', ' --member 2', ' --yes', ' /a', " 'a b'", ' --'],
+    ...[' to', ' run: ', '"', "'", '. ', '(', ')', '\n', ' '],
+  )
+  const property = fc.property(fc.array(pieces, { maxLength: 14 }), (words) => {
+    const text = words.join('')
+    const completed = completeText(text, RUNS.inventory)
+    expect(completeText(completed, RUNS.inventory)).toBe(completed)
+    expect(completed.replace(/ --ensemble prod| --member ID/g, '')).toBe(text)
+  })
+  fc.assert(property, { seed: 1, numRuns: 2000 })
+})
+
+test.each([
+  ['Run: zkops roll resume', /lacks the --connect/],
+  ['Run "zkops roll resume --connect ssh://zk1".', /lacks the --sudo/],
+  ['Run "zkops roll resume --connect ssh://zk9 --sudo".', /lacks the --connect/],
+  [`(zkops data doctor ${SSH})`, /lacks the --member/],
+  [`  zkops roll resume ${SSH} --force-it`, /unknown flag --force-it/],
+  [`"zkops roll resume now ${SSH}"`, /too many arguments/],
+  ['Set exec in zkops.yaml.', /names zkops\.yaml/],
+])('the check of all tests rejects %s', (stderr, problem) => {
+  const argv = `data repair ${SSH} --member 2`.split(' ')
+  expect(printedProblems(argv, { stdout: '', stderr })[0]).toMatch(problem)
+  expect(printedProblems(argv, { stdout: JSON.stringify({ hint: stderr }), stderr: '' })[0]).toMatch(problem)
+})

@@ -1,0 +1,167 @@
+/*
+ * Checks the commands that a run of zkops has printed: each must parse, and select the target and the member of the run.
+ * The check shares no code with `src/cli/advice/`, which completes those commands.
+ */
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { packageRoot } from '../../../src/support/package-root.ts'
+import { shellWords } from '../../../src/support/shell-words.ts'
+import { findCommand } from '../../../src/support/words/find-command.ts'
+
+interface Syntax {
+  readonly id: string
+  readonly strict: boolean
+  readonly args: Readonly<Record<string, unknown>>
+  readonly flags: Readonly<Record<string, { type: string; char?: string; options?: string[]; exclusive?: string[] }>>
+}
+
+interface Parsed {
+  readonly syntax: Syntax
+  readonly flags: ReadonlyMap<string, string>
+  readonly operands: readonly string[]
+  readonly errors: readonly string[]
+}
+
+interface Output {
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** These print the manual, a file or the data of users, in which a command is an example or plain text. */
+const PRINTS_NO_ADVICE = /^$|^(help|explain|schema|completion|demo|shell|znode:get|ensemble:logs|config:templates)\b/
+const NEEDS_NO_TARGET = /^(help|explain|schema|completion|sandbox|config:inventory:init)\b/
+const FILE_COMMAND = /^(data|epoch|log|snapshot):/
+const LIVE_COMMAND = /^(znode|roll|reconfig|ensemble):/
+const TARGET_FLAGS = ['connect', 'ensemble', 'inventory']
+const HOST_ADDRESS = /^(ssh|docker|podman|kubectl|local):/
+const PLACEHOLDER = /^[A-Z]/
+
+/** A command stands in double quotes, after a colon or a parenthesis, or at the start of a line. */
+const COMMAND = /(?:^\s*(?:\d+\. |→ )?|: |[("]|\b[Rr]un )(?:sudo (?:\S+ ){0,3})?zkops ((?:'[^'\n]*'|\\.|[^"\n])+)/gm
+const END_OF_COMMAND = /^((?:'[^']*'|\\.|[^'])*?)(?:(?<![ ./])[.,;:](?: |$)| ?[()|>;#]| && |$)/
+
+const problems: string[] = []
+let commands: Record<string, Syntax> | undefined
+
+/** The set-up file fails the test with these after it has ended, so that they do not hide another failure. */
+export const takePrintedProblems = (): string[] => problems.splice(0)
+
+/** `words` are a command line. Anything but a run of zkops is ignored. */
+export function checkPrinted<Result extends Output>(words: readonly string[], result: Result): Result {
+  const programAt = words.findIndex((word) => basename(word) === 'zkops' || word.endsWith('/bin/run.js'))
+  if (programAt >= 0) problems.push(...printedProblems(words.slice(programAt + 1), result))
+  return result
+}
+
+/** A line with several commands is ignored, because its output cannot be assigned to one of them. */
+export function checkPrintedByLine<Result extends Output>(line: string, result: Result): Result {
+  const isOneRun = /^(cd \S+ && )?(\w+=\S+ |sudo |env )*zkops [^;|&\n]*$/.test(line.replace(' 2>&1', ''))
+  return isOneRun ? checkPrinted(shellWords(line.replace(/^cd \S+ && /, '')).words, result) : result
+}
+
+export function printedProblems(argv: readonly string[], { stdout, stderr }: Output): string[] {
+  const texts = [...stringsOf(stdout), stderr].filter((text) => text.includes('zkops'))
+  if (texts.length === 0) return []
+  commands ??= JSON.parse(readFileSync(`${packageRoot()}/oclif.manifest.json`, 'utf8')).commands
+  const { id, isHelp, leading, implied, rest } = findCommand(Object.keys(commands!), argv)
+  if (isHelp || PRINTS_NO_ADVICE.test(id) || !(id in commands!)) return []
+
+  const run = parse(commands![id]!, [...leading, ...implied, ...rest])
+  const found = texts.flatMap((text) => [...commandProblems(text, run), ...inventoryProblems(text, run)])
+  return [...new Set(found)].map((problem) => `zkops ${argv.join(' ')}\n  printed ${problem}`)
+}
+
+/** The strings of a JSON document or of JSON Lines, or else the text itself. */
+function stringsOf(output: string): string[] {
+  if (!/^[[{]\s*["{]/.test(output)) return [output]
+  const strings = output.includes('zkops') ? (output.match(/"(?:\\.|[^"\\\n])*"/g) ?? []) : []
+  return strings.filter((text) => text.includes('zkops')).map((text) => JSON.parse(text))
+}
+
+function commandProblems(text: string, run: Parsed): string[] {
+  return [...text.matchAll(COMMAND)].flatMap(([, rest]) => {
+    const [, line = rest!] = END_OF_COMMAND.exec(rest!) ?? []
+    const further = commandProblems(rest!.slice(line.length), run)
+    const command = parsePrinted(shellWords(line).words)
+    if (command === undefined) return further
+    const errors = [...command.errors, ...targetErrors(command, run)]
+    return [...errors.map((error) => `"zkops ${line}", which ${error}`), ...further]
+  })
+}
+
+/** Undefined for a sentence about zkops. Prose may follow a command, and begins with two plain words. */
+function parsePrinted(words: readonly string[]): Parsed | undefined {
+  const length = [3, 2, 1].find((count) => words.slice(0, count).join(':') in commands!)
+  if (length === undefined) return undefined
+  const syntax = commands![words.slice(0, length).join(':')]!
+  const rest = words.slice(length)
+  const isPlain = (at: number): boolean => /^[a-z]+$/.test(rest[at] ?? '')
+  const isValue = (at: number): boolean => syntax.flags[rest[at - 1]?.slice(2) ?? '']?.type === 'option'
+  const proseAt = rest.findIndex((_, at) => isPlain(at) && !isValue(at) && at + 1 < rest.length && isPlain(at + 1))
+  return parse(syntax, proseAt < 0 ? rest : rest.slice(0, proseAt))
+}
+
+function parse(syntax: Syntax, words: readonly string[]): Parsed {
+  const flags = new Map<string, string>()
+  const operands: string[] = []
+  const errors: string[] = []
+  const queue = [...words]
+  for (let word = queue.shift(); word !== undefined; word = queue.shift()) {
+    const [, typed, attached] = /^(--?[a-z][\w-]*)(?:=(.*))?$/s.exec(word) ?? []
+    if (typed === undefined) {
+      operands.push(...(word === '--' ? queue.splice(0) : [word]))
+      continue
+    }
+    const name = flagName(syntax, typed)
+    const flag = syntax.flags[name]
+    const value = flag?.type === 'option' ? (attached ?? queue.shift()) : ''
+    if (flag === undefined && name !== 'help') errors.push(`has the unknown flag ${typed}`)
+    else if (value === undefined) errors.push(`has no value for ${typed}`)
+    else if (flag?.options?.includes(value) === false && !PLACEHOLDER.test(value)) errors.push(`has a wrong ${typed}`)
+    flags.set(name, value ?? '')
+  }
+  if (syntax.strict && operands.length > Object.keys(syntax.args).length) errors.push('has too many arguments')
+  for (const name of flags.keys()) {
+    const other = syntax.flags[name]?.exclusive?.find((excluded) => flags.has(excluded))
+    if (other !== undefined) errors.push(`combines --${name} with --${other}`)
+  }
+  return { syntax, flags, operands, errors }
+}
+
+function flagName({ flags }: Syntax, typed: string): string {
+  if (!typed.startsWith('--')) return Object.keys(flags).find((name) => `-${flags[name]!.char}` === typed) ?? typed
+  return typed.slice(2) in flags ? typed.slice(2) : typed.replace(/^--(no-)?/, '')
+}
+
+function targetErrors({ syntax, flags, operands }: Parsed, run: Parsed): string[] {
+  const readsPaths = !LIVE_COMMAND.test(syntax.id) && !flags.has('member') && operands.length > 0
+  const namesOtherInput = ['config', 'local', 'server', 'help'].some((name) => flags.has(name))
+  if (NEEDS_NO_TARGET.test(syntax.id) || readsPaths || namesOtherInput) return []
+
+  const address = run.flags.get('connect') ?? ''
+  // A client port does not lead to the files, so such a command is one for the member's own host.
+  if (FILE_COMMAND.test(syntax.id) && address !== '' && !HOST_ADDRESS.test(address)) return []
+  // Advice may widen an address to the hosts or to further members, or drop its chroot.
+  const widensAddress = flags.has('connect') && !HOST_ADDRESS.test(address) && !run.flags.has('ensemble')
+  const selecting = widensAddress ? [] : [...TARGET_FLAGS, ...(HOST_ADDRESS.test(address) ? ['sudo'] : [])]
+  const differs = (name: string): boolean => !selectsSame(flags.get(name), run.flags.get(name)!)
+  const lost = selecting.filter((name) => run.flags.has(name) && name in syntax.flags && differs(name))
+
+  const isOnOneMember = FILE_COMMAND.test(syntax.id) && 'member' in syntax.flags && !/compare|diff|undo/.test(syntax.id)
+  if (isOnOneMember && /^\d+$/.test(run.flags.get('member') ?? '') && !flags.has('member')) lost.push('member')
+  return lost.map((name) => `lacks the --${name} of the run`)
+}
+
+/** A printed path may be absolute, and a printed address may add a context or the path of zoo.cfg. */
+function selectsSame(printed: string | undefined, typed: string): boolean {
+  if (printed === undefined) return false
+  const parts = typed.split(/[/:?&]+/).filter((part) => !/^\.*$/.test(part))
+  return parts.every((part) => printed.includes(part))
+}
+
+function inventoryProblems(text: string, { syntax, flags }: Parsed): string[] {
+  const hasNoInventory = flags.has('connect') && !flags.has('inventory') && !flags.has('ensemble')
+  if (!hasNoInventory || syntax.id.startsWith('config:inventory')) return []
+  const lines = text.split('\n').filter((line) => line.includes('zkops.yaml') && !line.includes('zkops init'))
+  return lines.map((line) => `"${line.trim()}", which names zkops.yaml although the run has no inventory`)
+}
