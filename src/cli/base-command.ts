@@ -18,7 +18,7 @@ import type { InputNeed } from '../target/default-input.ts'
 import { Resolver } from '../target/resolver.ts'
 import { permissionHint } from './advice/access.ts'
 import { completeResult, completeText } from './advice/complete.ts'
-import { type Invocation, programWords } from './advice/invocation.ts'
+import { type Invocation, programWords, typedSelection } from './advice/invocation.ts'
 import { otherHostsText, otherMembersText } from './advice/other-members.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
 import { type SelectingFlags, withDefaultInput } from './default-input.ts'
@@ -224,7 +224,7 @@ export abstract class ZkopsCommand extends Command {
   }
 
   private get invocation(): Invocation {
-    const { selection, member } = this.targets
+    const { selection = typedSelection(this.argv), member } = this.targets
     const knowsOnlyPorts = selection?.source === 'connect' || selection?.source === 'config'
     return {
       command: this.id ?? '',

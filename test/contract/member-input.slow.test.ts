@@ -61,6 +61,7 @@ function comparable({ exitCode, stdout }: CliResult, { config, dataDir, logDir }
     .replaceAll(` --config ${config}`, '')
     .replaceAll(config, dataDir)
     .replaceAll('--ensemble prod --member 1', dataDir)
+    .replaceAll(' --ensemble prod', '')
     .replace(/zkops snapshot verify [^"]*/g, `zkops data ls ${dataDir} --verify`)
     .replaceAll(' --check-files', '')
   return { exitCode, text }
@@ -118,7 +119,7 @@ test('config lint finds the files of a stopped member, and reports what it does 
   writeFileSync(join(remote.config, '../java.env'), 'SERVER_JVMFLAGS=-Dzookeeper.skipACL=yes\n')
   const local = JSON.parse((await zkopsInProcess(['config', 'lint', '--json', remote.config])).stdout)
   const { stdout } = await remote.run(['config', 'lint', '--json'])
-  const { findings, ...rest } = JSON.parse(stdout.replaceAll('zk1.invalid:/', '/'))
+  const { findings, ...rest } = JSON.parse(stdout.replaceAll('zk1.invalid:/', '/').replaceAll(' --ensemble prod', ''))
   const isRemote = ({ code }: { code: string }): boolean => /generated|live-not-seen/.test(code)
   expect({ ...rest, findings: findings.filter((one: { code: string }) => !isRemote(one)) }).toEqual(local)
   writeFileSync(join(remote.config, '../.zkops-source'), '/zkops/zoo.cfg\n')
@@ -131,7 +132,7 @@ test.each(NAMES.filter((name) => isOffline(name) && has(name, 'dry-run') && !has
   async (name) => {
     expect(await zkopsInProcess([...name.split(' '), '--ensemble', 'prod', '--member', '1'])).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('zkops data repair --member ID'),
+      stderr: expect.stringContaining('zkops data repair --ensemble prod --member ID'),
     })
   },
 )

@@ -20,6 +20,7 @@ const PERMISSION_CODES = [
   'refused.launcher',
   'refused.superuser-unknown',
 ]
+const APPLYING_FLAGS = ['--execute', '--yes', '-y']
 const ASKS_FOR_ACCESS = new RegExp(`(${GET_HOSTS}|${GET_ROOT})(\\.?$)?`, 'gi')
 const INVENTORY_NAME = /(?<=[Ii]n |of |from |to |[Uu]pdate )zkops\.yaml/
 
@@ -57,7 +58,10 @@ function wayToHosts(invocation: Invocation): Way | undefined {
   const ownId = selection?.ownId
   const canActAlone = /^roll:(restart|config|upgrade)$/.test(command) && ownId !== undefined && !namesMember(argv)
   const alone = canActAlone ? asRoot(['--member', `${ownId}`], invocation) : undefined
-  return { line: lineThrough(widerAddress, invocation), alone }
+  // The host of a client port may run another server, as behind a forwarded port, so the user must see the plan first.
+  const isGuess = selection?.source !== 'host'
+  const words = isGuess ? argv.filter((word) => !APPLYING_FLAGS.includes(word)) : argv
+  return { line: lineThrough(widerAddress, { ...invocation, argv: words }), alone }
 }
 
 function wayToRoot(invocation: Invocation): Way | undefined {

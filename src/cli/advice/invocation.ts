@@ -1,6 +1,7 @@
 /* What the advice of a command has to know about the run that prints it. */
 
 import { basename, delimiter, dirname } from 'node:path'
+import { isHostAddress } from '../../support/host-address.ts'
 import type { MemberCopy } from '../../support/member-copies.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { Selection } from '../../target/selection.ts'
@@ -23,6 +24,25 @@ export interface Invocation {
   readonly widerAddress: string | undefined
   /** The members whose files were read. */
   readonly copies: readonly MemberCopy[]
+}
+
+/** The target that the command line names, for an error that ends the run before the target is resolved. */
+export function typedSelection(argv: readonly string[]): Selection | undefined {
+  const end = argv.includes('--') ? argv.indexOf('--') : argv.length
+  const words = argv.slice(0, end).flatMap((word) => word.split(/(?<=^--[a-z]+)=/))
+  const valueOf = (...names: string[]): string | undefined => words.find((_, i) => names.includes(words[i - 1] ?? ''))
+  const values = {
+    inventory: valueOf('--inventory'),
+    ensemble: valueOf('--ensemble'),
+    connect: valueOf('--connect', '-c'),
+  }
+  const named = Object.entries(values).flatMap(([name, value]) => (value ? [` --${name} ${quoted(value)}`] : []))
+  if (named.length === 0) return undefined
+
+  const flags = named.join('') + (words.includes('--sudo') ? ' --sudo' : '')
+  if (values.connect === undefined) return { source: 'inventory', flags, servers: [] }
+  if (!isHostAddress(values.connect)) return { source: 'connect', flags, servers: [] }
+  return { source: 'host', flags, servers: [], address: values.connect }
 }
 
 /** The words that start zkops again as the same user. A root shell that sudo has opened needs no further sudo. */

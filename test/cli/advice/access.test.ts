@@ -20,7 +20,7 @@ test('repeats a command with root only if it lacked root and that may help', () 
 test.each([
   ['inventory', [], /^Set "exec: ssh .*" in \/etc\/zkops\.yaml\.$/],
   ['address', [], /^Check that each member can be reached like the one in the address\.$/],
-  ['port', ['-c', 'zk1:2181', '--yes'], /^Run: zkops roll restart --yes --connect ssh:\/\/zk1 --sudo$/],
+  ['port', ['-c', 'zk1:2181', '--yes'], /^Run: zkops roll restart --connect ssh:\/\/zk1 --sudo$/],
   ['member', ['--member', '2', '--sudo'], /^Run: zkops roll restart --member 2 --connect ssh:\/\/zk1 --sudo$/],
   [
     'member',

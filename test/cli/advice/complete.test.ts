@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { completeResult, completeText } from '../../../src/cli/advice/complete.ts'
-import { programWords } from '../../../src/cli/advice/invocation.ts'
+import { programWords, typedSelection } from '../../../src/cli/advice/invocation.ts'
 import { RUNS } from '../../helpers/cli/invocation.ts'
 import { printedProblems } from '../../helpers/cli/printed.ts'
 
@@ -38,6 +38,15 @@ test('a command is about the member of its finding, or else about that of the ru
     next: 'zkops data doctor --ensemble prod --member 2',
     findings: [{ remedy: 'zkops data doctor --ensemble prod --member 3' }],
   })
+})
+
+test.each([
+  ['--ensemble=prod --member 1', 'zkops roll resume --ensemble prod'],
+  ['--sudo -c ssh://zk1', `zkops roll resume ${SSH}`],
+  ['/a -- --connect zk1', 'zkops roll resume'],
+])('before the target of %s is resolved, the typed flags are kept', (line, expected) => {
+  const selection = typedSelection(line.split(' '))
+  expect(completeText('zkops roll resume', { ...RUNS.inventory, selection })).toBe(expected)
 })
 
 test('the text of users is never changed', () => {

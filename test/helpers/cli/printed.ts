@@ -8,11 +8,20 @@ import { packageRoot } from '../../../src/support/package-root.ts'
 import { shellWords } from '../../../src/support/shell-words.ts'
 import { findCommand } from '../../../src/support/words/find-command.ts'
 
+interface FlagSyntax {
+  readonly type: string
+  readonly char?: string
+  readonly multiple?: boolean
+  readonly aliases?: readonly string[]
+  readonly options?: readonly string[]
+  readonly exclusive?: readonly string[]
+}
+
 interface Syntax {
   readonly id: string
   readonly strict: boolean
   readonly args: Readonly<Record<string, unknown>>
-  readonly flags: Readonly<Record<string, { type: string; char?: string; options?: string[]; exclusive?: string[] }>>
+  readonly flags: Readonly<Record<string, FlagSyntax>>
 }
 
 interface Parsed {
@@ -67,7 +76,12 @@ export function printedProblems(argv: readonly string[], { stdout, stderr }: Out
   if (isHelp || PRINTS_NO_ADVICE.test(id) || !(id in commands!)) return []
 
   const run = parse(commands![id]!, [...leading, ...implied, ...rest])
-  const found = texts.flatMap((text) => [...commandProblems(text, run), ...inventoryProblems(text, run)])
+  const hasNoInventory = run.flags.has('connect') || /^Using .*this host/m.test(stderr)
+  const mayNameInventory = !hasNoInventory || run.flags.has('inventory') || id.startsWith('config:inventory')
+  const found = texts.flatMap((text) => [
+    ...commandProblems(text, run),
+    ...(mayNameInventory ? [] : inventoryProblems(text)),
+  ])
   return [...new Set(found)].map((problem) => `zkops ${argv.join(' ')}\n  printed ${problem}`)
 }
 
@@ -118,6 +132,7 @@ function parse(syntax: Syntax, words: readonly string[]): Parsed {
     if (flag === undefined && name !== 'help') errors.push(`has the unknown flag ${typed}`)
     else if (value === undefined) errors.push(`has no value for ${typed}`)
     else if (flag?.options?.includes(value) === false && !PLACEHOLDER.test(value)) errors.push(`has a wrong ${typed}`)
+    while (flag?.multiple && /^[^-]/.test(queue[0] ?? '')) queue.shift()
     flags.set(name, value ?? '')
   }
   if (syntax.strict && operands.length > Object.keys(syntax.args).length) errors.push('has too many arguments')
@@ -129,8 +144,9 @@ function parse(syntax: Syntax, words: readonly string[]): Parsed {
 }
 
 function flagName({ flags }: Syntax, typed: string): string {
-  if (!typed.startsWith('--')) return Object.keys(flags).find((name) => `-${flags[name]!.char}` === typed) ?? typed
-  return typed.slice(2) in flags ? typed.slice(2) : typed.replace(/^--(no-)?/, '')
+  const spellings = (name: string): string[] => [name, ...(flags[name]!.aliases ?? [])].map((long) => `--${long}`)
+  const isTyped = (name: string): boolean => spellings(name).includes(typed) || typed === `-${flags[name]!.char}`
+  return Object.keys(flags).find(isTyped) ?? typed.replace(/^--(no-)?/, '')
 }
 
 function targetErrors({ syntax, flags, operands }: Parsed, run: Parsed): string[] {
@@ -159,9 +175,7 @@ function selectsSame(printed: string | undefined, typed: string): boolean {
   return parts.every((part) => printed.includes(part))
 }
 
-function inventoryProblems(text: string, { syntax, flags }: Parsed): string[] {
-  const hasNoInventory = flags.has('connect') && !flags.has('inventory') && !flags.has('ensemble')
-  if (!hasNoInventory || syntax.id.startsWith('config:inventory')) return []
+function inventoryProblems(text: string): string[] {
   const lines = text.split('\n').filter((line) => line.includes('zkops.yaml') && !line.includes('zkops init'))
   return lines.map((line) => `"${line.trim()}", which names zkops.yaml although the run has no inventory`)
 }

@@ -195,9 +195,9 @@ test('the membership can change after a stuck roll is aborted', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const live = await findTarget({ inventory: ensemble.inventory })
   leave(await rolled(ensemble, restartKind, { exec: 'false' }))
-  const target = { ...live.target, flags: ' --ensemble prod' }
+  const { target } = live
   const inTheWay = () => refuseIfUnfinished({ target, sessions: { addresses: [] } })
-  expect((await inTheWay())?.why).toContain('"zkops roll abort --ensemble prod"')
+  expect((await inTheWay())?.why).toContain('"zkops roll abort"')
   const given = await abortChange('roll', { live, journal: undefined })
   await expectValid('roll-abort', given)
   expect([given.change?.outcome, given.undo, await inTheWay()]).toEqual(['aborted', null, null])
@@ -300,7 +300,7 @@ test('installs each new file before the restart, and keeps the old one for the u
   expect(before[0]).toBe(`dataDir=${folder}\nclientPort=2181\nsnapCount=9\n`)
   expect(before[1]).toBe(first[1])
   const [, old, flags] = /^zkops roll config (\S+\/old) (.*)$/.exec(applied.undo!)!
-  expect(flags).toBe(`--inventory ${ensemble.inventory} --ensemble prod --exec true`)
+  expect(flags).toBe('--exec true')
   const back = await rolled(ensemble, kind(configRequest({ path: old!, set: [] })))
   expect(order(back)).toEqual([1, 3])
   expect(files.map((file) => readFileSync(file, 'utf8'))).toEqual(first)

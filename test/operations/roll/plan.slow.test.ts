@@ -98,7 +98,7 @@ test('the data of remote members is one finding, with the command for each', asy
   expect(findings.filter(({ code }) => code === 'roll.data-not-seen')).toMatchObject([
     {
       message: expect.stringContaining('servers 1, 3'),
-      remedy: expect.stringMatching(/doctor --member 1 --zookeeper 3\.9\.5 .*doctor --member 3 /),
+      remedy: expect.stringMatching(/doctor --member 1 --zookeeper 3\.9\.5; .*doctor --member 3 /),
     },
   ])
 })
