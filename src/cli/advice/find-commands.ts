@@ -28,6 +28,8 @@ export interface PrintedCommand {
 const COMMAND_START = /(?<=^|[\n"(]|(?<!\*) )zkops((?: [a-z]+(?![\w-])){1,3})/g
 /** A shell word, without the punctuation of the sentence around it. */
 const WORD = /^ (?:\.{1,2}(?= |$)|"[^"\n]*"|(?:'[^'\n]*'|\\'|[\w@%+=~/-]|[.,:]+(?=[\w/]))+)/
+/** A command that repeats the user's arguments may have the short form of --connect. */
+const FLAG = /^ (--[a-z]|-c$)/
 const WORD_OF_PROSE = /^ [a-z]+(-[a-z]+)*$/
 const SUDO_PREFIX = /(?<![\w-])sudo (\S+ ){0,4}$/
 
@@ -68,7 +70,7 @@ export function readArguments(text: string, syntax: CommandSyntax, endsSentence 
     const takesOperands = Object.keys(syntax.args).length > 0
     if (WORD_OF_PROSE.test(word) && !(takesOperands && mayFollowOperand(after, endsSentence))) break
 
-    const argument = /^ --[a-z]/.test(word) ? readFlag(word, after, syntax) : operand(word)
+    const argument = FLAG.test(word) ? readFlag(word, after, syntax) : operand(word)
     args.push(argument)
     rest = rest.slice(argument.text.length)
   }
@@ -85,7 +87,7 @@ const unquoted = (word: string): string => shellWords(word).words[0] ?? ''
 const operand = (word: string): Argument => ({ text: word, flag: undefined, value: unquoted(word) })
 
 function readFlag(word: string, after: string, syntax: CommandSyntax): Argument {
-  const [, flag, attachedValue] = /^ --([^=]+)(?:=(.*))?$/s.exec(word)!
+  const [, flag, attachedValue] = /^ --([^=]+)(?:=(.*))?$/s.exec(word === ' -c' ? ' --connect' : word)!
   if (attachedValue !== undefined) return { text: word, flag, value: unquoted(attachedValue) }
   const valueWord = syntax.flags[flag!]?.type === 'option' ? (WORD.exec(after)?.[0] ?? '') : ''
   return { text: word + valueWord, flag, value: unquoted(valueWord) }
