@@ -129,6 +129,8 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     restart(member) {
       const actions = restartActions(supervisor(member))
       if (actions !== undefined) return actions
+      const isUnlisted = target.source?.kind === 'host' && inventoryServer(member, options) === undefined
+      if (isUnlisted) throw unlistedError(member.id)
       const alternative = "Pass --exec 'ssh {host} COMMAND' with the command that restarts it, or "
       throw noCommandError(member.id, 'restarted', supervisor(member), 'restart (or stop and start)', alternative)
     },
@@ -196,6 +198,14 @@ const whyOf = ({ doubt }: Pick<Supervisor, 'doubt'>): string => doubt ?? 'there 
 function wayToCommand({ doubt }: Pick<Supervisor, 'doubt'>, fields: string): string {
   if (doubt === undefined) return GET_HOSTS
   return doubt.includes(ONLY_ROOT) ? GET_ROOT : `set ${fields} in zkops.yaml (zkops help inventory)`
+}
+
+/** An address leads only to the servers that its own host lists. */
+function unlistedError(id: number): ZkopsError {
+  const why = 'the ensemble has this member, but the zoo.cfg that the address leads to does not list it'
+  return new ZkopsError('usage', `server ${id} cannot be restarted: ${why}`, {
+    hint: `Put the server.${id} entry back into that file before its server restarts.`,
+  })
 }
 
 /** `alternative` precedes the advice, unless root is all that is missing. */

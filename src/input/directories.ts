@@ -43,11 +43,21 @@ export async function resolveAllServerDirectories(
   const { config, logDirs, members } = options
   if (members === undefined) return resolveLocalServers(directories, options)
 
+  if (members.ids !== undefined) rejectIdsAsPaths(members.ids, directories)
   const hasPaths = directories.length > 0 || config !== undefined || logDirs !== undefined
   const localServers = hasPaths ? await resolveLocalServers(directories, options) : []
   const { openMembers } = await import('./member/open.ts')
   const remoteServers = await openMembers(members, { ...options, mayEvict: false, showsHost: hasPaths })
   return [...localServers, ...remoteServers]
+}
+
+/** --member takes one word, so that directories can follow it. Throws `usage` if further ids follow it instead. */
+function rejectIdsAsPaths(memberIds: readonly number[], directories: readonly string[]): void {
+  const ids = directories.filter((word) => /^\d+$/.test(word) && !existsSync(word))
+  if (ids.length === 0) return
+  throw new ZkopsError('usage', `${ids[0]} is not a directory, and --member takes its ids as one word`, {
+    hint: `Pass --member ${[...memberIds, ...ids].join(',')}.`,
+  })
 }
 
 async function resolveLocalServers(

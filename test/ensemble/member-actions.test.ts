@@ -86,3 +86,10 @@ test('a restart command from the command line gets the context of the target', a
     { command: 'kubectl --context eu -n zk delete pod zk-0' },
   ])
 })
+
+test('a member that the server list behind an address lacks is reported as such', async () => {
+  const member = { id: 3, host: 'zk3', clientPort: 2181, dataDir: null, dataLogDir: null }
+  const target = { ...baseOfConnect({ addresses: [], chroot: null }), source: { kind: 'host' } }
+  const actions = await memberActions({ target, members: [member], exec: undefined, timeoutMs: 60_000 })
+  expect(() => actions.restart(member)).toThrow('the zoo.cfg that the address leads to does not list it')
+})

@@ -16,11 +16,14 @@ export interface Site extends DataHost {
   readonly executor: InventoryServer & Executor
 }
 
-export const siteName = ({ executor: { id, host } }: Pick<Site, 'executor'>): string => `server ${id} (${host})`
+/** The host name of a pod repeats its service, its namespace and the cluster's domain. */
+const placeOf = ({ executor: { pod, host } }: Pick<Site, 'executor'>): string => pod ?? host
+
+export const siteName = (site: Pick<Site, 'executor'>): string => `server ${site.executor.id} (${placeOf(site)})`
 
 export function sitesName(sites: readonly Pick<Site, 'executor'>[]): string {
   const ids = sites.map(({ executor }) => String(executor.id))
-  const hosts = new Set(sites.map(({ executor }) => executor.host))
+  const hosts = new Set(sites.map(placeOf))
   return `${nameList(ids)} (${[...hosts].join(', ')})`
 }
 

@@ -44,7 +44,7 @@ export function draftPhase(
   const installedIds = new Set<number>()
   return {
     verb: 'configure',
-    detail: (member) => `${detailPrefix}new ${findDraft(member)?.file}`,
+    detail: (member) => `${detailPrefix}edits ${findDraft(member)?.file}`,
     isDone: (member) => findDraft(member) === undefined,
     newConfig: (member) => findDraft(member)?.after,
     async before(member) {
