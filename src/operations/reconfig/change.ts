@@ -21,6 +21,7 @@ import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import type { InstallOptions } from '../install/hosts.ts'
 import { applyReconfig, type ReconfigWork } from './apply.ts'
 import { checkAuthorization } from './authorised.ts'
+import { findChartRefusal } from './chart-membership.ts'
 import type { PreCheck } from './check-result.ts'
 import { type CheckedPlan, firstRefusalIn, planAndCheck } from './checked-plan.ts'
 import type { InstallRecord, Joining } from './install.ts'
@@ -63,6 +64,18 @@ export const unsavableReconfig = (change: Change, checks: readonly PreCheck[] = 
 /** Throws `usage`, `input.*`, `server.*`. */
 export async function prepareReconfig(options: ReconfigOptions, context: LiveContext): Promise<PreparedReconfig> {
   const seen = await observeForChange(options.live, context)
+  const lacksReconfig = seen.access.committed === null || checkAuthorization(seen).code === 'refused.reconfig-disabled'
+  const chartRefusal = lacksReconfig ? await findChartRefusal(seen.target, context.signal) : null
+  if (chartRefusal === null) return planReconfig(seen, options, context)
+  const plan = emptyPlan(`reconfig ${options.request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
+  return unsavableReconfig(refusedChange(plan, chartRefusal, seen.findings))
+}
+
+async function planReconfig(
+  seen: EnsembleObservation,
+  options: ReconfigOptions,
+  context: LiveContext,
+): Promise<PreparedReconfig> {
   const { committed } = seen.access
   const { request } = options
   const listMissingSteps = () => missingSteps(seen, options, context.signal)

@@ -141,7 +141,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.regenerated': {
     summary: 'The edited zoo.cfg would not survive a restart.',
     cause: 'A container or start script generates the file.',
-    remedy: 'Change its source, and run "zkops roll restart". If the detection is wrong, pass --accept regenerated.',
+    remedy:
+      'Change its source, and run "zkops roll restart". If the detection is wrong, pass --accept regenerated. To change the members, use the replica count of the chart.',
   },
   'refused.service': {
     summary: 'The server could be stopped, but not started again.',

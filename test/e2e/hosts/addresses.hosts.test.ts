@@ -143,6 +143,9 @@ describeInFull('one address', () => {
     const witness = await startWitness(network, [1, 2, 3])
     const target = '-c kubectl://default/zk-1'
     await dailyJobs(type, target)
+    for (const change of ['scale 5', 'reconfig add server.4=zk4 --install', 'reconfig enable']) {
+      expect(await type(`zkops ${change} ${target}`, 5)).toContain("Change the chart's value replicaCount by one")
+    }
     await type('zkops ensemble status -c kubectl://zk-7', 4)
     await type('zkops ensemble status -c kubectl://other/zk-1', 4)
 

@@ -21,6 +21,7 @@ import type { TaskContext } from '../../../support/progress.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
 import { prepareRoll } from '../../roll/prepare.ts'
 import type { RollEnv, RollOptions } from '../../roll/work.ts'
+import { findChartRefusal } from '../chart-membership.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
 import { type EnablePlan, planEdits } from './edits.ts'
@@ -134,7 +135,16 @@ async function prepareRestarts(enabling: Enabling, context: TaskContext): Promis
     return enableKind(plan.restarts, env, { sessions: verifyingSessions, show })
   })
   if (resultWithoutRoll !== undefined && change.refused === null) return resultWithoutRoll
-  return { change: withRecordedLogin(change, target, superuser), files, manual: [] }
+  const explained = await withChartAdvice(change, target, context.signal)
+  return { change: withRecordedLogin(explained, target, superuser), files, manual: [] }
+}
+
+/** Reconfig is enabled in order to change the members, which a chart does without it. */
+async function withChartAdvice(change: Change, target: Target, signal: AbortSignal): Promise<Change> {
+  const { refused } = change
+  const chartRefusal = refused?.code === 'refused.regenerated' ? await findChartRefusal(target, signal) : null
+  if (refused === null || chartRefusal === null) return change
+  return { ...change, refused: { ...refused, why: `${chartRefusal.why}\nTo enable reconfig anyway: ${refused.why}` } }
 }
 
 const notChecked = (what: string): Finding => reconfigFinding('reconfig.not-checked', 'info', `not checked: ${what}`)

@@ -1,0 +1,50 @@
+/* A chart or an operator that writes zoo.cfg derives the server list from its replica count, so reconfig is not the way. */
+
+import type { Target } from '../../config/inventory/target.ts'
+import { factOf, factsScript, regenerationOf } from '../../ensemble/config-source.ts'
+import { memberHost } from '../../hosts/member-host.ts'
+import { configPathOf } from '../../hosts/survey/locate.ts'
+import { containerOf } from '../../net/platform/container.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
+import { nullOnFailure } from '../../support/errors.ts'
+
+/** Where the chart or operator of each image has its replica count. */
+const REPLICA_SETTINGS: Readonly<Record<string, string>> = {
+  bitnami: "the chart's value replicaCount",
+  confluent: "the chart's value servers",
+  pravega: 'spec.replicas of the ZookeeperCluster resource',
+  pulsar: "the chart's value zookeeper.replicaCount",
+  strimzi: 'spec.zookeeper.replicas of the Kafka resource',
+}
+
+/** The StatefulSet of `config generate` has its files here, and changes its members with reconfig. */
+const GENERATED_SOURCE = /^\/zkops\//
+
+/** Asks one pod after the other until one answers. Null unless the members are pods of such a chart. */
+export async function findChartRefusal({ servers }: Target, signal: AbortSignal): Promise<Refusal | null> {
+  for (const server of servers.filter((candidate) => containerOf(candidate)?.tool === 'kubectl')) {
+    const config = await configPathOf(server, signal).catch(nullOnFailure)
+    if (!config) continue
+    const output = await memberHost(server.exec, server, signal).run(factsScript(config)).catch(nullOnFailure)
+    if (output !== null) return chartRefusal(output.stdout.toString())
+  }
+  return null
+}
+
+/** `facts` is the output of `factsScript` in a pod. Pure. */
+export function chartRefusal(facts: string): Refusal | null {
+  const isRecreated = true
+  const isGenerated = GENERATED_SOURCE.test(factOf(facts, 'source') ?? '')
+  if (isGenerated || regenerationOf(facts, isRecreated) === undefined) return null
+  const setting = REPLICA_SETTINGS[factOf(facts, 'image') ?? ''] ?? 'the replica count and the server list'
+  const steps = [
+    'Take a backup, and check that all members are in sync: zkops health check',
+    `Change ${setting} by one, and apply it. Do not use "kubectl scale", which leaves the server lists as they are`,
+    'Wait until all pods have restarted. Clients may be interrupted. If the update stalls, delete the old pods one at a time',
+    'Check that every member has the new list and is in sync: zkops health check',
+    'Repeat from step 2 for each further member: a larger step can give two leaders',
+  ]
+  const lead =
+    'the chart, operator or manifest of this StatefulSet writes zoo.cfg and owns the membership. Change it there:'
+  return refusal('regenerated', [lead, ...steps.map((step, i) => `  ${i + 1}. ${step}`)].join('\n'))
+}
