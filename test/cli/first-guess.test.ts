@@ -41,7 +41,7 @@ test('no suggested example applies a plan or has a placeholder', () => {
 })
 
 test.each([
-  ['config generate', 'missing --profile, one of --install or --output'],
+  ['config generate', 'missing one of --install or --output, one of --profile or --with'],
   ['config generate --profile small --output out', 'missing one of --connect or --inventory or --server'],
   ['config lint --verbose', 'missing argument CONFIGS'],
   ['log diff', 'missing argument A and B'],

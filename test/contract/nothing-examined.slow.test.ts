@@ -50,7 +50,7 @@ const EXCEPTIONS: readonly (readonly [id: string, input: RegExp, why: string])[]
   ['backup:expire', /empty-repository/, 'its job may run before the first backup'],
   ['backup:ls', /empty-repository/, 'an empty list is the answer, and it says that no point is restorable'],
   ['config:explain', /^$/, 'lists the known keys'],
-  ['config:generate', /^--profile small --dry-run/, 'needs no input'],
+  ['config:generate', /^--dry-run --profile small/, 'needs no input'],
   ['health:forecast', /empty-data/, 'the disk of a new server is examined, and the rest is listed as not forecast'],
   ['log:diff', /log\.1/, EMPTY_LOG],
   ['log:dump', /log\.1/, EMPTY_LOG],
@@ -97,7 +97,7 @@ const VALID_PATHS: Readonly<Record<string, string>> = {
 const VALUES: Readonly<Record<string, string>> = {
   ...{ znode: '/app', data: 'value', acl: 'world:anyone:r', name: 'none', session: '0x1', voters: '3' },
   ...{ id: '4', role: 'observer', server: '4=127.0.0.1:2888:3888', spec: '127.0.0.1:2888:3888' },
-  ...{ with: '5=127.0.0.1:2889:3889', to: '3.9', for: '1h', why: 'test', profile: 'small' },
+  ...{ with: '5=127.0.0.1:2889:3889', to: '3.9', for: '1h', why: 'test' },
   ...{ output: 'output', 'to-zxid': '0x1', from: 'member', source: '/app', target: '/copy' },
 }
 /** Further arguments without which a command does not reach its input, or does not end. */
@@ -105,7 +105,7 @@ const EXTRA: Readonly<Record<string, string>> = {
   'backup:create': '--repo new-repository',
   'backup:expire': '--keep-for 7d',
   'backup:restore': '--output output',
-  'config:generate': '--server 1=127.0.0.1 --output output',
+  'config:generate': '--profile small --server 1=127.0.0.1 --output output',
   'data:purge': '--keep 3',
   'ensemble:pipeline': '--interval 100ms',
   'ensemble:top': '--count 1',

@@ -1,4 +1,5 @@
 import * as Flags from '@oclif/core/flags'
+import { ZkopsError } from '../../support/errors.ts'
 import { directoryFlag, duration, fileFlag, INVENTORY_MEMBERS, juteMaxbuffer, size } from './common.ts'
 import { ADDRESS } from './input.ts'
 
@@ -90,4 +91,18 @@ export const OUTPUT = {
     summary: 'Setting for every member, as key=value. JVM flags are written to java.env.',
     multiple: true,
   }),
+}
+
+/** The flags that describe the servers' own files. */
+const PROFILE_FLAGS = [
+  ...Object.keys({ ...MEMBER_DIRECTORIES, ...MACHINE, ...LOAD, ...RECONFIG }),
+  ...['server', 'log-device', 'set', 'explain', 'accept', 'install'],
+]
+
+/** Without a profile, only jobs and monitoring files can be generated. Throws `usage` if the flags ask for more. */
+export function rejectProfileFlags(extras: readonly string[], typedFlags: readonly string[]): void {
+  const hint = 'For the jobs of an existing ensemble, pass only --with cron, timer, prometheus or nagios.'
+  const container = extras.find((extra) => extra === 'compose' || extra === 'kubernetes')
+  const flag = container === undefined ? typedFlags.find((name) => PROFILE_FLAGS.includes(name)) : `with ${container}`
+  if (flag !== undefined) throw new ZkopsError('usage', `--${flag} requires --profile`, { hint })
 }

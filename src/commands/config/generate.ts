@@ -1,9 +1,17 @@
 import * as Flags from '@oclif/core/flags'
 import { example } from '../../cli/base-command.ts'
-import { ChangeCommand } from '../../cli/change-command.ts'
+import { ChangeCommand, type ExecutionFlags } from '../../cli/change-command.ts'
 import { REPO } from '../../cli/flags/backup.ts'
 import { type FlagValues, zookeeperRelease } from '../../cli/flags/common.ts'
-import { LOAD, MACHINE, MEMBER_DIRECTORIES, MEMBERS, OUTPUT, RECONFIG } from '../../cli/flags/generate.ts'
+import {
+  LOAD,
+  MACHINE,
+  MEMBER_DIRECTORIES,
+  MEMBERS,
+  OUTPUT,
+  RECONFIG,
+  rejectProfileFlags,
+} from '../../cli/flags/generate.ts'
 import { INSTALL, installOptions } from '../../cli/flags/install.ts'
 import { askSecret } from '../../cli/terminal/ask-secret.ts'
 import {
@@ -11,6 +19,7 @@ import {
   type ExplainedResult,
   type GenerateOptions,
   generateConfig,
+  JOB_KINDS,
   LOG_DEVICES,
 } from '../../operations/config/generate/generate.ts'
 import { readSuperuser } from '../../operations/config/generate/superuser.ts'
@@ -18,9 +27,9 @@ import { explainedText, groupedDiffsText, groupedPlan, nextStepsText } from '../
 import { ZkopsError } from '../../support/errors.ts'
 
 export default class ConfigGenerate extends ChangeCommand {
-  static override summary = 'Generate zoo.cfg and deployment files from a hardware profile.'
+  static override summary = 'Generate zoo.cfg, deployment files and scheduled backup jobs.'
   static override description =
-    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. A comment explains each value. With --install, the hosts of --inventory are checked, installed, started and verified through exec.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
+    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. A comment explains each value. With --install, the hosts of --inventory are checked, installed, started and verified through exec.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nWithout --profile, only the jobs and monitoring files of --with are written, for the ensemble of this host, an address or an inventory. The servers keep their configuration.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
   static override examples = [
     example(
       'Generate three members with 8 GiB of memory and an SSD for the logs.',
@@ -40,7 +49,10 @@ export default class ConfigGenerate extends ChangeCommand {
   static override completion = { '--profile': 'profile' } as const
   static override archiveInputs = ['--log-dir', '--from-data', '--from-logs']
   static override flags = {
-    profile: Flags.string({ summary: 'Profile name (see "zkops config profiles") or profile file.', required: true }),
+    profile: Flags.string({
+      summary: 'Profile name (see "zkops config profiles") or profile file. Optional with --with.',
+      atLeastOne: ['profile', 'with'],
+    }),
     ...MEMBERS,
     zookeeper: zookeeperRelease({ summary: 'ZooKeeper release or release line (default: 3.9).' }),
     ...MEMBER_DIRECTORIES,
@@ -48,6 +60,12 @@ export default class ConfigGenerate extends ChangeCommand {
     'log-device': Flags.option({ summary: 'Type of the device that holds dataLogDir.', options: LOG_DEVICES })(),
     ...LOAD,
     with: Flags.option({ summary: 'Additional files to generate.', options: EXTRAS, multiple: true, delimiter: ',' })(),
+    jobs: Flags.option({
+      summary: 'Jobs to generate for cron or systemd (default: health and purge, and backup with --repo).',
+      options: JOB_KINDS,
+      multiple: true,
+      delimiter: ',',
+    })(),
     ...REPO,
     ...OUTPUT,
     ...INSTALL,
@@ -67,6 +85,12 @@ export default class ConfigGenerate extends ChangeCommand {
       )
     }
 
+    if (flags.profile === undefined) {
+      const typedFlags = Object.keys(flags).filter((name) => !metadata.flags[name]?.setFromDefault)
+      rejectProfileFlags(flags.with!, typedFlags)
+      return this.generateJobs(flags)
+    }
+
     const { inventory, ensemble, found } = await this.memberSource(flags)
     const login = { reconfig: flags.reconfig, user: flags['auth-user'], file: flags['password-file'] }
     const superuser = await readSuperuser(login, (question) => askSecret(question, this.signal))
@@ -74,13 +98,11 @@ export default class ConfigGenerate extends ChangeCommand {
     const options = {
       profile: flags.profile,
       servers: flags.server ?? [],
-      zookeeper: flags.zookeeper,
       output: flags.output,
       inventory,
       ensemble,
       found,
-      name: flags.name,
-      extras: flags.with ?? [],
+      ...jobOptions(flags),
       dataDir: flags['data-dir'],
       logDir: flags['log-dir'],
       confDir: flags['conf-dir'],
@@ -89,8 +111,6 @@ export default class ConfigGenerate extends ChangeCommand {
       detect: flags.detect,
       superuser,
       acceptUnsafe: flags.accept === 'unsafe',
-      backup: flags.repo === undefined ? undefined : { repo: flags.repo, endpoint: flags['s3-endpoint'] },
-      mailTo: flags['mail-to'],
       facts: factsOf(flags),
     }
 
@@ -119,6 +139,23 @@ export default class ConfigGenerate extends ChangeCommand {
     return flags.explain ? { ...result, next, members, evidence } : { ...result, next }
   }
 
+  private async generateJobs(
+    flags: FlagValues<typeof ConfigGenerate.flags> & ExecutionFlags,
+  ): Promise<ExplainedResult> {
+    const { planJobs } = await import('../../operations/config/generate/installed/plan.ts')
+    const { inventory, ensemble, connect, sudo } = flags
+    const target = await this.targets.base({ inventory, ensemble, connect, sudo })
+    const options = { ...jobOptions(flags), output: flags.output!, target, signal: this.signal }
+    const { change, diffs, next } = await planJobs(options)
+
+    const { style } = this.stdoutTerminal
+    this.print(groupedDiffsText(diffs, style))
+    const plan = this.jsonEnabled() ? change.plan : groupedPlan(change.plan, options.output, style)
+    const result = await this.change({ ...change, plan }, flags)
+    this.print(nextStepsText(this.completed({ next }).next, false))
+    return { ...result, next }
+  }
+
   /** Without --server, the members are those of the target. */
   private async memberSource(
     flags: FlagValues<typeof ConfigGenerate.flags>,
@@ -133,6 +170,13 @@ export default class ConfigGenerate extends ChangeCommand {
     if (target?.source.kind === 'inventory') return { inventory: target.source.file, ensemble: target.ensemble! }
     throw new ZkopsError('usage', 'missing one of --connect or --inventory or --server', { missing: 'argument' })
   }
+}
+
+/** The options that apply with and without a profile. */
+function jobOptions(flags: FlagValues<typeof ConfigGenerate.flags>) {
+  const { name, zookeeper, jobs, repo } = flags
+  const backup = repo === undefined ? undefined : { repo, endpoint: flags['s3-endpoint'] }
+  return { name, zookeeper, jobs, backup, extras: flags.with ?? [], mailTo: flags['mail-to'] }
 }
 
 /** The machine and the load, as far as the flags describe them. */

@@ -27,8 +27,7 @@ import { type ChangeResult, type PlanResult, refusedChange } from '../../../supp
 import type { Finding } from '../../../support/finding.ts'
 import { adoptedMembers } from './adopted.ts'
 import { planDeployment } from './deployment/plan.ts'
-import type { BackupTarget } from './extras/backup-jobs.ts'
-import type { Extra } from './extras/extra.ts'
+import type { ExtraRequest } from './extras/index.ts'
 import type { NewFile } from './files.ts'
 import type { FromDataOptions } from './from-data.ts'
 import type { InventoryMembers } from './from-inventory.ts'
@@ -40,12 +39,12 @@ import type { Installer } from './service.ts'
 import type { Superuser } from './superuser.ts'
 
 export { LOG_DEVICES } from '../../../config/profiles/facts.ts'
-export { EXTRAS } from './templates.ts'
+export { EXTRAS, JOB_KINDS } from './templates.ts'
 
 /** Unknown facts may be omitted. */
 export type GivenFacts = { readonly [fact in keyof SizingFacts]?: SizingFacts[fact] | undefined }
 
-export interface GenerateOptions {
+export interface GenerateOptions extends ExtraRequest {
   readonly profile: string
   /** `ID=HOST…` entries. Ignored if there is an inventory. */
   readonly servers: readonly string[]
@@ -69,8 +68,6 @@ export interface GenerateOptions {
   readonly logDir: string | undefined
   readonly confDir: string
   readonly zookeeperHome: string
-  /** The repository for the backup jobs; without it, there are none. */
-  readonly backup?: BackupTarget | undefined
   /** The mail recipients of the cron jobs (default: root). */
   readonly mailTo?: string | undefined
   /** `key=value`. */
@@ -79,8 +76,6 @@ export interface GenerateOptions {
   readonly detect: boolean
   /** The name of the ensemble, which is used in the names of generated resources. */
   readonly name: string
-  /** The optional files to generate next to the members' directories. */
-  readonly extras: readonly Extra[]
   /** Enables reconfig for this user. */
   readonly superuser?: Superuser | undefined
   /** Writes the files even if their membership cannot be rolled out safely. */
@@ -171,10 +166,10 @@ export function planGenerate(options: GenerateOptions): Generated {
   }
 }
 
-function defaultNameFindings(
+export function defaultNameFindings(
   extras: readonly NewFile[],
   { hasOtherEnsembles }: InventoryMembers,
-  { name, inventory }: GenerateOptions,
+  { name, inventory }: Pick<GenerateOptions, 'name' | 'inventory'>,
 ): readonly Finding[] {
   const hasJobs = extras.some(({ text }) => text.includes('health check'))
   if (!hasOtherEnsembles || name !== 'zookeeper' || !hasJobs) return []

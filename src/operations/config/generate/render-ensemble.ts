@@ -42,7 +42,7 @@ export function renderEnsemble(resolvedOptions: ResolvedOptions, options: Genera
 
   const name = checkedName(options.name)
   const extraInputs = { ...inputs, name, paths, generated, before, inventory: wanted.inventory }
-  const extras = withImmutableFields(extraFiles(options.extras, extraInputs, options.backup), before)
+  const extras = withImmutableFields(extraFiles(options, extraInputs), before)
   const files = [...installers.flatMap(outputFiles), ...withJobInstallers(extras.files, options.mailTo)]
   const output: Output = { directory, before, after: (path) => files.find((file) => file.name === path)?.text }
 

@@ -15,6 +15,8 @@ function userTemplates(env = process.env): string {
 }
 
 export const EXTRAS = ['compose', 'kubernetes', 'prometheus', 'nagios', 'cron', 'timer'] as const
+/** The purposes of the scheduled jobs, for --jobs. */
+export const JOB_KINDS = ['backup', 'health', 'purge'] as const
 /** The template directories that config generate reads. */
 const KINDS = ['config', 'profiles', 'container', ...EXTRAS]
 

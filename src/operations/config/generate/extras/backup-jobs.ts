@@ -6,7 +6,7 @@ import type { NewFile } from '../files.ts'
 import { checkedPath } from '../options.ts'
 import { rendered } from '../templates.ts'
 import { connectString } from './client-addresses.ts'
-import { configOf, type Extra, type ExtraInputs, file, jobName } from './extra.ts'
+import { configOf, type Extra, type ExtraInputs, file, type JobInputs, jobName, userOf } from './extra.ts'
 import { podHost } from './kubernetes.ts'
 import { ensembleCronJob, ensembleTimer, memberCronJob } from './schedules.ts'
 
@@ -22,21 +22,17 @@ interface Repository {
   readonly directory: string | null
 }
 
-type MakeJobs = (inputs: ExtraInputs, repository: Repository) => readonly NewFile[]
-
-const JOBS: Readonly<Partial<Record<Extra, MakeJobs>>> = { cron, timer, kubernetes }
+const HOST_JOBS = { cron, timer }
 const CRON_PERIOD_MINUTES = 15
 const CRON_STAGGER_MINUTES = 5
 
-/** Throws `usage` if no extra can run a backup, or if the repository cannot be written into job files. */
-export function backupFiles(extras: readonly Extra[], inputs: ExtraInputs, target: BackupTarget): readonly NewFile[] {
-  const jobs = [...new Set(extras)].flatMap((extra) => JOBS[extra] ?? [])
-  if (jobs.length === 0) throw new ZkopsError('usage', '--repo requires --with cron, timer or kubernetes')
-  const repository = repositoryOf(target)
-  return jobs.flatMap((make) => make(inputs, repository))
+/** The jobs for cron and systemd. Throws `usage` if the repository cannot be written into job files. */
+export function backupJobs(extras: readonly Extra[], inputs: JobInputs, target: BackupTarget): readonly NewFile[] {
+  const schedulers = [...new Set(extras)].filter((extra) => extra === 'cron' || extra === 'timer')
+  return schedulers.flatMap((scheduler) => HOST_JOBS[scheduler](inputs, repositoryOf(target)))
 }
 
-function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
+export function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
   if (!isS3Url(repo)) {
     const directory = checkedPath('--repo', repo)
     return { args: ['--repo', directory], directory }
@@ -47,12 +43,13 @@ function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
   throw new ZkopsError('usage', 'in generated files, --repo and --s3-endpoint allow letters, digits and . / : _ @ + -')
 }
 
-function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
+function cron(inputs: JobInputs, { args }: Repository): readonly NewFile[] {
   const { name, generated } = inputs
   const repository = args.join(' ')
+  const user = userOf(generated[0]!)
   return [
-    ensembleCronJob('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
-    ensembleCronJob('zkops-backup-expire', name, { repository }),
+    ensembleCronJob('zkops-backup-age', name, { repository, user, connect: connectString(inputs) }),
+    ensembleCronJob('zkops-backup-expire', name, { repository, user }),
     ...generated.map((server, index) => {
       const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
       return memberCronJob('zkops-backup', server, { minute, repository })
@@ -60,16 +57,17 @@ function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
   ]
 }
 
-function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+function timer(inputs: JobInputs, { args, directory }: Repository): readonly NewFile[] {
   const { name, generated } = inputs
   const repository = args.join(' ')
+  const user = userOf(generated[0]!)
   return [
-    ...ensembleTimer('zkops-backup-age', name, { repository, connect: connectString(inputs) }),
-    ...ensembleTimer('zkops-backup-expire', name, { repository }),
+    ...ensembleTimer('zkops-backup-age', name, { repository, user, connect: connectString(inputs) }),
+    ...ensembleTimer('zkops-backup-expire', name, { repository, user }),
     ...generated.map((server) => {
       const { dataDir, logDir } = server.paths
       const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
-      const values = { id: String(server.member.id), ...configOf(server), mounts, repository }
+      const values = { id: String(server.member.id), user: userOf(server), ...configOf(server), mounts, repository }
       const unit = `${values.id}/${jobName('zkops-archive', server)}.service`
       return file(unit, rendered('timer/zkops-archive.service', values))
     }),
@@ -77,7 +75,8 @@ function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly N
 }
 
 /** A directory repository is the claim NAME-backup, which the user provides and all pods share. */
-function kubernetes({ name, paths, members }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+export function podBackupJobs({ name, paths, members }: ExtraInputs, target: BackupTarget): readonly NewFile[] {
+  const { args, directory } = repositoryOf(target)
   const { dataDir, logDir } = paths
   const repoMounts = directory === null ? [] : [{ name: 'backup', mountPath: directory }]
   const claims = directory === null ? [] : [{ name: 'backup', persistentVolumeClaim: { claimName: `${name}-backup` } }]

@@ -5,7 +5,7 @@ import { addressFlags } from '../../../../config/inventory/target.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import { call } from '../../../../support/shell-words.ts'
 import type { NewFile } from '../files.ts'
-import type { ExtraInputs } from './extra.ts'
+import type { JobInputs } from './extra.ts'
 import { credentialArgs, PLAIN_WORD } from './job-credentials.ts'
 
 /**
@@ -20,7 +20,7 @@ const TIMEOUTS_PER_RUN = 6
  * Adds the inventory's flags to each health check in a rendered file. Editing the text also covers ejected templates,
  * the user's own copies. Throws `usage`.
  */
-export function withCheckFlags(file: NewFile, inputs: ExtraInputs): NewFile {
+export function withCheckFlags(file: NewFile, inputs: JobInputs): NewFile {
   const { inventory, name } = inputs
   const form = checkFormIn(file)
   if (inventory === undefined || form === undefined) return file
@@ -53,7 +53,7 @@ function checkFormIn({ name, text }: NewFile): CheckForm | undefined {
 }
 
 /** The credential files are on this machine. A member needs a copy only if it has no plaintext port. */
-function needsCredentials(file: NewFile, form: CheckForm, { members }: ExtraInputs): boolean {
+function needsCredentials(file: NewFile, form: CheckForm, { members }: JobInputs): boolean {
   const runsInPod = file.name.startsWith('kubernetes/')
   const usesOwnPlaintextPort = form === 'config' && members[0]!.line.client !== null
   return !runsInPod && !usesOwnPlaintextPort

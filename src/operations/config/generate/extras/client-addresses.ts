@@ -5,7 +5,7 @@ import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import type { Address } from '../../../../config/inventory/connect.ts'
 import { hostKind } from '../../../../config/topology.ts'
 import { hostPort } from '../../../../support/host-port.ts'
-import type { ExtraInputs, GeneratedMember } from './extra.ts'
+import type { GeneratedMember, JobInputs } from './extra.ts'
 import { valueFor } from './extra.ts'
 
 /** The TLS client address from the `server.N` entry, or else from zoo.cfg. Null if the member has no TLS port. */
@@ -20,7 +20,8 @@ export function secureAddress(server: GeneratedMember): Address | null {
  * The connect string of the ensemble. It has the TLS ports if the inventory uses TLS or a member has no plaintext port.
  * A wildcard client address is replaced by the member's quorum host.
  */
-export function connectString({ generated, inventory }: ExtraInputs): string {
+export function connectString({ generated, inventory, connect }: JobInputs): string {
+  if (connect !== undefined) return connect
   if (inventory !== undefined && connectsOverTls(inventory)) {
     return inventory.servers.map(({ clientHost: host, ports }) => hostPort({ host, port: ports.secure! })).join(',')
   }

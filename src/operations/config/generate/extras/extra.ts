@@ -9,6 +9,7 @@ import type { NewMember } from '../../../../config/profiles/members.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { NewFile } from '../files.ts'
 import type { ReadFile } from '../output.ts'
+import { DEFAULT_USER } from '../service.ts'
 import type { EXTRAS } from '../templates.ts'
 
 export type Extra = (typeof EXTRAS)[number]
@@ -18,27 +19,44 @@ export interface GeneratedMember {
   readonly paths: MemberPaths
   readonly confName?: string | undefined
   readonly values: readonly GeneratedValue[]
+  /** Set for a member that keeps its present installation. */
+  readonly installed?: InstalledServer | undefined
 }
 
-export interface ExtraInputs extends ValueInputs {
+interface InstalledServer {
+  /** The name of the user that runs the server. */
+  readonly user: string
+  /** Tells its jobs from those of another ensemble on the host. */
+  readonly jobSuffix: string
+}
+
+/** What the scheduled jobs and the monitoring files are made from. They need no profile. */
+export interface JobInputs extends Pick<ValueInputs, 'members' | 'release'> {
   /** The name of the ensemble, which is used in the names of generated resources. */
   readonly name: string
-  readonly paths: MemberPaths
   readonly generated: readonly GeneratedMember[]
+  readonly inventory?: TargetBase | undefined
+  /** The target of the checks, in place of the members' client addresses. */
+  readonly connect?: string | undefined
+}
+
+export interface ExtraInputs extends ValueInputs, JobInputs {
+  readonly paths: MemberPaths
   /** Reads the files that will be replaced. */
   readonly before: ReadFile
-  readonly inventory?: TargetBase | undefined
 }
 
 export type MakeExtra = (inputs: ExtraInputs) => readonly NewFile[]
+export type MakeJobs = (inputs: JobInputs) => readonly NewFile[]
 
 export function valueFor({ values }: Pick<GeneratedMember, 'values'>, key: string): string | undefined {
   return values.find((setting) => setting.key === key)?.value
 }
 
 /** Members that share a host need jobs with different names, so the id is appended. `onHost` is null for the others. */
-export function jobName(job: string, { member }: GeneratedMember): string {
-  return member.onHost === null ? job : `${job}-${member.id}`
+export function jobName(job: string, { member, installed }: GeneratedMember): string {
+  const name = job + (installed?.jobSuffix ?? '')
+  return member.onHost === null ? name : `${name}-${member.id}`
 }
 
 export function metricsPort(generated: GeneratedMember): number {
@@ -51,6 +69,8 @@ export function metricsPort(generated: GeneratedMember): number {
 export function configOf({ paths, confName = 'zoo.cfg' }: GeneratedMember): Record<'confDir' | 'confName', string> {
   return { confDir: paths.confDir, confName }
 }
+
+export const userOf = ({ installed }: GeneratedMember): string => installed?.user ?? DEFAULT_USER
 
 /** Throws a `usage` error that explains why this value of --with cannot be generated. */
 export function rejectExtra(extra: Extra, reason: string, hint: string): never {

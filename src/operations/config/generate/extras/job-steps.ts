@@ -8,8 +8,8 @@ import type { NewMember } from '../../../../config/profiles/members.ts'
 import { groupBy } from '../../../../support/group.ts'
 import { commandOn, scriptCommand } from '../../install-command.ts'
 import type { NewFile } from '../files.ts'
-import type { BackupTarget } from './backup-jobs.ts'
-import { configOf, type GeneratedMember } from './extra.ts'
+import { type BackupTarget, repositoryOf } from './backup-jobs.ts'
+import { configOf, type GeneratedMember, userOf } from './extra.ts'
 import { isCronFile, jobsIn, SCRIPT } from './jobs.ts'
 
 /** The ensemble-wide jobs, keyed by file name prefix. */
@@ -23,11 +23,15 @@ const PURPOSES: Readonly<Record<string, string>> = {
 const cronFirst = (a: NewFile, b: NewFile): number => Number(isCronFile(b)) - Number(isCronFile(a))
 
 /** The jobs do not create the repository, because an unmounted volume looks like a first use. */
-export function repositoryStep(server: GeneratedMember, { repo, endpoint }: BackupTarget): string {
-  const flags = ['--repo', repo, ...(endpoint === undefined ? [] : ['--s3-endpoint', endpoint])].join(' ')
-  const command = `sudo -H -u zookeeper zkops backup create ${server.paths.confDir}/${configOf(server).confName} ${flags}`
-  const lead = 'Give the user zookeeper write access to the repository, and create it (add --recipient to encrypt it)'
+export function repositoryStep(server: GeneratedMember, backup: BackupTarget): string {
+  const command = `sudo -H -u ${userOf(server)} ${firstBackupCommand(server, backup)}`
+  const lead = `Give the user ${userOf(server)} write access to the repository, and create it (add --recipient to encrypt it)`
   return `${lead}: ${commandOn(server.member.line.addresses[0]!.host, command)}`
+}
+
+export function firstBackupCommand(server: GeneratedMember, backup: BackupTarget): string {
+  const { confDir, confName } = configOf(server)
+  return `zkops backup create ${confDir}/${confName} ${repositoryOf(backup).args.join(' ')}`
 }
 
 /** Returns one step for each member's jobs, then one for each ensemble-wide job. Only pending files are included. */

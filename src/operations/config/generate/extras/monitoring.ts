@@ -6,10 +6,10 @@ import { quoted } from '../../../../support/shell-words.ts'
 import type { NewFile } from '../files.ts'
 import { rendered, verbatim } from '../templates.ts'
 import { connectString } from './client-addresses.ts'
-import { block, file, type MakeExtra, metricsPort, rejectExtra } from './extra.ts'
+import { block, file, type MakeJobs, metricsPort, rejectExtra } from './extra.ts'
 
 /** The scrape configuration, alert rules, a job for ensemble-wide metrics, and the Grafana dashboard. */
-export const prometheus: MakeExtra = (inputs) => {
+export const prometheus: MakeJobs = (inputs) => {
   const { name, members, generated, release, inventory } = inputs
   if (release.minor < 6) {
     rejectExtra(
@@ -40,7 +40,7 @@ export const prometheus: MakeExtra = (inputs) => {
 }
 
 /** Nagios and Icinga: one service for the whole ensemble. */
-export const nagios: MakeExtra = (inputs) => {
+export const nagios: MakeJobs = (inputs) => {
   const { name, members } = inputs
   const templateValues = { name, connect: connectString(inputs), address: members[0]!.line.addresses[0]!.host }
   return ['zkops.cfg', 'icinga2.conf'].map((template) =>

@@ -2,7 +2,7 @@
 import type { NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
 import { connectString } from './client-addresses.ts'
-import { configOf, file, type GeneratedMember, jobName, type MakeExtra, valueFor } from './extra.ts'
+import { configOf, file, type GeneratedMember, jobName, type MakeJobs, userOf, valueFor } from './extra.ts'
 
 /** The interval between the members' purges, so that they do not all read their snapshots at once. */
 const STEP_MINUTES = 10
@@ -10,7 +10,7 @@ const DEFAULT_RETAIN_COUNT = 3
 
 type Values = Readonly<Record<string, string | number>>
 
-export const cron: MakeExtra = (inputs) => [
+export const cron: MakeJobs = (inputs) => [
   ensembleCronJob('zkops-health', inputs.name, { connect: connectString(inputs) }),
   ...inputs.generated.flatMap((server, i) => [
     memberCronJob('zkops-purge', server, { keep: keptSnapshots(server), minute: (i * STEP_MINUTES) % 60 }),
@@ -18,7 +18,7 @@ export const cron: MakeExtra = (inputs) => [
   ]),
 ]
 
-export const timer: MakeExtra = (inputs) => [
+export const timer: MakeJobs = (inputs) => [
   ...ensembleTimer('zkops-health', inputs.name, { connect: connectString(inputs) }),
   ...inputs.generated.flatMap((server) => {
     const { dataDir, logDir } = server.paths
@@ -43,18 +43,22 @@ export function ensembleTimer(template: string, name: string, values: Values): r
 export function memberCronJob(template: string, server: GeneratedMember, values: Values): NewFile {
   const id = String(server.member.id)
   const job = jobName(template, server)
-  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, ...configOf(server) }))
+  return file(
+    `${id}/${job}`,
+    rendered(`cron/${template}`, { ...values, id, job, user: userOf(server), ...configOf(server) }),
+  )
 }
 
 function memberTimer(template: string, server: GeneratedMember, values: Values): readonly NewFile[] {
   const id = String(server.member.id)
   const job = jobName(template, server)
+  const serviceValues = { ...values, id, user: userOf(server), ...configOf(server) }
   return [
-    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, ...configOf(server) })),
+    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, serviceValues)),
     file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id })),
   ]
 }
 
-function keptSnapshots(server: GeneratedMember): number {
+export function keptSnapshots(server: GeneratedMember): number {
   return Math.max(1, Number(valueFor(server, 'autopurge.snapRetainCount') ?? DEFAULT_RETAIN_COUNT))
 }

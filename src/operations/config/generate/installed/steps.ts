@@ -1,0 +1,102 @@
+/* The printed steps that put the jobs on the hosts of an installed ensemble: one for the repository, and one for each host. */
+
+import { join, posix } from 'node:path'
+import { throughExec } from '../../../../net/remote/command.ts'
+import { call, quoted } from '../../../../support/shell-words.ts'
+import { type BackupTarget, repositoryOf } from '../extras/backup-jobs.ts'
+import { type GeneratedMember, valueFor } from '../extras/extra.ts'
+import { isJobOfKind } from '../extras/index.ts'
+import { firstBackupCommand, jobSteps } from '../extras/job-steps.ts'
+import { isCronFile, jobsIn, SCRIPT } from '../extras/jobs.ts'
+import { nagiosSteps } from '../extras/monitoring.ts'
+import { keptSnapshots } from '../extras/schedules.ts'
+import type { NewFile } from '../files.ts'
+import type { MemberHostFacts, UnreadMember } from './members.ts'
+
+export type JobHost = MemberHostFacts & GeneratedMember
+
+interface StepOptions {
+  readonly output: string
+  readonly name: string
+  readonly backup?: BackupTarget | undefined
+}
+
+const PROVIDER_KEY = 'metricsProvider.className'
+const PROMETHEUS_PROVIDER = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'
+
+export function installSteps(
+  files: readonly NewFile[],
+  hosts: readonly JobHost[],
+  unread: readonly UnreadMember[],
+  { output, name, backup }: StepOptions,
+): readonly string[] {
+  const isOfMember = (file: NewFile): boolean => hosts.some((host) => isOnHost(file, host))
+  return [
+    ...(backup === undefined ? [] : [repositoryStep(hosts[0]!, backup)]),
+    ...hosts.flatMap((host) => hostSteps(host, jobsIn(files), output)),
+    ...(backup === undefined ? [] : unsharedSteps(hosts.slice(1), backup)),
+    ...unreadSteps(unread),
+    ...prometheusSteps(files, hosts, output),
+    ...jobSteps(files, [], output, (file) => !isOfMember({ name: file, text: '' })),
+    ...nagiosSteps(files, output, name),
+  ]
+}
+
+const isOnHost = ({ name }: NewFile, { server }: JobHost): boolean => posix.dirname(name) === String(server.id)
+const namesOf = (members: readonly Pick<JobHost, 'server'>[]): string =>
+  members.map(({ server }) => `server ${server.id} (${server.host})`).join(', ')
+
+/** The operator runs a command for this machine, and need not be root if zkops is. */
+const sudoFor = ({ server, isRoot }: JobHost): string => (server.exec !== null && isRoot ? '' : 'sudo ')
+const onHost = ({ server }: JobHost, command: string): string => throughExec(command, server.exec, server).text
+
+/** The jobs do not create the repository, because an unmounted volume looks like a first use. */
+function repositoryStep(host: JobHost, backup: BackupTarget): string {
+  const { directory } = repositoryOf(backup)
+  const commands = [`sudo -H -u ${host.user} ${firstBackupCommand(host, backup)}`]
+  if (directory !== null && !host.hasRepository) {
+    commands.unshift(`${sudoFor(host)}install -d -m 700 -o ${host.user} ${directory}`)
+  }
+  const lead = `Take a first backup on ${host.server.host}, as the user ${host.user} (add --recipient to encrypt a new repository)`
+  return `${lead}: ${onHost(host, commands.join(' && '))}`
+}
+
+/** Installing a job for both cron and systemd would do its work twice, so the units are offered as an alternative. */
+function hostSteps(host: JobHost, allJobs: readonly NewFile[], output: string): readonly string[] {
+  const jobs = allJobs.filter((job) => isOnHost(job, host))
+  const variants = [jobs.filter(isCronFile), jobs.filter((job) => !isCronFile(job))].filter(({ length }) => length > 0)
+  const hasPurge = jobs.some((job) => isJobOfKind(job, 'purge'))
+  const purge = hasPurge ? `; the purge deletes all but ${keptSnapshots(host)} snapshots` : ''
+  return variants.map((variant, i) => {
+    const lead = i === 0 ? 'Install and run' : 'Or, with systemd instead of cron, install and run'
+    const names = variant.map(({ name }) => posix.basename(name))
+    return `${lead} the jobs of ${namesOf([host])}${purge}: ${installCommand(host, names, output)}`
+  })
+}
+
+/** The files travel through the member's `exec`, which has the user, the port and the options that reach the host. */
+function installCommand(host: JobHost, jobs: readonly string[], output: string): string {
+  const directory = join(output, String(host.server.id))
+  if (host.server.exec === null) return call('sudo', 'sh', '--', join(directory, SCRIPT), ...jobs)
+  const install = `cd $(mktemp -d) && tar -xo && ${sudoFor(host)}sh ${call(SCRIPT, ...jobs)}`
+  return `tar -cC ${quoted(directory)} . | ${onHost(host, install)}`
+}
+
+function unsharedSteps(otherHosts: readonly JobHost[], { repo }: BackupTarget): readonly string[] {
+  const hosts = otherHosts.filter(({ hasRepository }) => !hasRepository)
+  if (hosts.length === 0) return []
+  return [`To back up ${namesOf(hosts)} too, mount the same ${repo} there, and generate the jobs again.`]
+}
+
+function unreadSteps(unread: readonly UnreadMember[]): readonly string[] {
+  if (unread.length === 0) return []
+  const { message, hint = 'Fix that, and generate the jobs again.' } = unread[0]!.error
+  return [`No jobs were written for ${namesOf(unread)}: ${message}. ${hint}`]
+}
+
+function prometheusSteps(files: readonly NewFile[], hosts: readonly JobHost[], output: string): readonly string[] {
+  if (!files.some(({ name }) => name.startsWith('prometheus/'))) return []
+  const hasEndpoint = hosts.length > 0 && hosts.every((host) => valueFor(host, PROVIDER_KEY) === PROMETHEUS_PROVIDER)
+  const enable = `The scrape configuration and its alerts need the metrics endpoint of the servers. To enable it with a rolling restart, run: zkops roll config --set ${PROVIDER_KEY}=${PROMETHEUS_PROVIDER}`
+  return [...(hasEndpoint ? [] : [enable]), `Merge ${join(output, 'prometheus/prometheus.yml')} into your own file.`]
+}
