@@ -4,10 +4,13 @@ import type { DeletionSearch } from '../datadir/history/last-deletion.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import type { TaskContext } from '../support/progress.ts'
+import { BEHIND_REMEDY } from './findings.ts'
 import type { History, Piece } from './history.ts'
 import { materialize } from './materialize.ts'
 import type { Repository } from './repository.ts'
 
+export const DELETION_HINT =
+  'Check the path. For a deletion before a restore, pass the earlier timeline with --timeline.'
 /** How much of the logs is fetched at a time. */
 const SEARCH_BYTES = 256 << 20
 
@@ -78,7 +81,7 @@ export async function beforeDeletion(
     if (point !== undefined) return point
   }
   throw new ZkopsError('refused.not-deleted', `no transaction in the backups deletes ${paths[0]}`, {
-    hint: 'Check the path. If the deletion is newer than the backups, omit --at. For a deletion before a restore, pass the earlier timeline with --timeline.',
+    hint: `${DELETION_HINT} ${BEHIND_REMEDY}`,
   })
 }
 

@@ -1,5 +1,9 @@
 import { type FindingCatalogue, findingFactory } from '../support/finding.ts'
 
+/** What to do if the requested point may be newer than the backups. */
+export const BEHIND_REMEDY =
+  'If a member still has its data, run "zkops backup create" on it first. To put back one subtree from its files, without downtime, use "zkops znode restore".'
+
 const source = 'zkops help backup'
 
 export const BACKUP_FINDINGS = {
@@ -134,7 +138,7 @@ export const BACKUP_FINDINGS = {
     summary: 'Transactions before the requested time may be missing.',
     cause: 'The repository was last confirmed current before that time, or another timeline has later transactions.',
     evidence: 'The time of the last confirmation.',
-    remedy: 'If a member still has its data, run "zkops backup create" on it first.',
+    remedy: BEHIND_REMEDY,
     source,
   },
   'backup.default-settings': {

@@ -30,3 +30,8 @@ export function requireConfirmation(flags: string, typed: string | undefined, ta
     hint: 'Run with --dry-run first to see what would be lost.',
   })
 }
+
+/** The arguments for a suggested command whose plan the user has not seen yet. */
+export function withoutConsent(argv: readonly string[]): readonly string[] {
+  return argv.filter((word, i) => !/^(-y|--yes|--execute|--confirm(=.*)?)$/.test(word) && argv[i - 1] !== '--confirm')
+}

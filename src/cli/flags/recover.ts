@@ -58,7 +58,7 @@ export function recoverOptions(flags: FlagValues<typeof RECOVER>, targets: Resol
   const hasUnusedEnsemble = flags.server !== undefined && Boolean(ensemble)
   if (!isRemote && (hasBothOrNeither || hasUnusedEnsemble)) {
     throw new ZkopsError('usage', 'specify the new members with either --server or --inventory', {
-      hint: 'Pass --member for each survivor in an inventory.',
+      hint: 'For example: --server 11=zk11 12=zk12 13=zk13.',
     })
   }
   return {

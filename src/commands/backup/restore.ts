@@ -1,7 +1,8 @@
 import * as Flags from '@oclif/core/flags'
+import { lineWith } from '../../cli/advice/repeat.ts'
 import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
+import { ACCEPT_LOSS, checkConfirmed, withoutConsent } from '../../cli/flags/accept-loss.ts'
 import { IDENTITY, repositoryOptions, TIMELINE } from '../../cli/flags/backup.ts'
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'
 import { configFlag, directoryFlag } from '../../cli/flags/common.ts'
@@ -20,9 +21,10 @@ const MEMBERS = { helpGroup: 'ENSEMBLE', dependsOn: ['server'] }
 export default class BackupRestore extends ChangeCommand {
   static override summary = 'Restore a backup to a point in time, for a server or an ensemble.'
   static override description = [
-    'With --install, stop all members of the ensemble, move their data into undo bundles, put the restored tree there, start them and compare the trees. "zkops data undo --ensemble" reverses that.',
-    'Otherwise, write a data directory that a standalone server starts from. The tree is replayed from the backups and verified against its digests. Stats and sequence counters are preserved. A time without a zone is UTC.',
-    'With --server, write one directory per member, with its configuration and an install.sh. The epoch is raised above all known ones, and the stored membership is replaced, so a clone never contacts the original members.',
+    'With --install, stop all members of the ensemble, move their data into undo bundles, put the restored tree there, start them and compare the trees. "zkops data undo --ensemble" reverses that. With --at, the transactions that only the members have are backed up first.',
+    'With --install and --server, the listed members replace the ensemble, and may be on new hosts. WARNING: fence the hosts that are gone first, because zkops cannot do that.',
+    'With --output, write a data directory that a standalone server starts from. The tree is replayed from the backups and verified against its digests. Stats and sequence counters are preserved. A time without a zone is UTC.',
+    'With --server and --output, write one directory per member, with its configuration and an install.sh. The epoch is raised above all known ones, and the stored membership is replaced, so a clone never contacts the original members.',
     'Restart the clients after a restore. Refused (exit 5) if the point is in a gap, or was discarded and --accept-loss is not passed.',
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
@@ -44,8 +46,8 @@ export default class BackupRestore extends ChangeCommand {
     output: RECOVER.output,
     ...INSTALL,
     ...CREDENTIAL_FILES,
-    install: { ...INSTALL.install, exclusive: ['server', 'output', 'conf-dir'] },
-    hold: { ...HOLD.hold, dependsOn: ['install'] },
+    install: { ...INSTALL.install, exclusive: ['output'] },
+    hold: { ...HOLD.hold, dependsOn: ['install'], exclusive: ['server'] },
     sessions: RECOVER.sessions,
     zookeeper: RECOVER.zookeeper,
     server: Flags.string({ summary: RECOVER.server.summary!, multiple: true, helpGroup: 'ENSEMBLE' }),
@@ -90,10 +92,17 @@ export default class BackupRestore extends ChangeCommand {
     }
 
     const install = await installOptions(flags, this.targets, this.context)
+    if (install !== undefined && flags.server !== undefined) {
+      const { withRestoreOnNewMembers } = await import('../../operations/backup/restore-new-members.ts')
+      return withRestoreOnNewMembers(options, install, (change) => this.changeFiles(change, flags))
+    }
     if (install !== undefined) {
+      if (flags['conf-dir'] !== undefined) throw new ZkopsError('usage', '--conf-dir requires --server')
       const { withInstalledRestore } = await import('../../operations/backup/restore-install.ts')
       const { changeOnPods } = await import('../../operations/member/on-pods.ts')
-      const request = { ...install, hold: flags.hold === true }
+      const attempt = { command: 'backup:restore', argv: withoutConsent(this.argv), program: 'zkops' }
+      const repeat = (addedFlags: readonly string[]): string => lineWith(addedFlags, attempt)
+      const request = { ...install, hold: flags.hold === true, repeat }
       const dialog = this.podDialog(flags)
       return changeOnPods('backup restore', request, dialog, (use) => withInstalledRestore(options, request, use))
     }

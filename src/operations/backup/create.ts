@@ -65,6 +65,15 @@ const PARALLEL_CHECKS = 2
 /** Throws `usage`, `input.*`, `refused.*`, `server.*` and `stopped.*`. Earlier backups are never changed. */
 export async function createBackup(options: CreateOptions): Promise<CreateResult> {
   const settings = backupSettings(options.repository)
+  const access = { signal: options.signal, write: true, create: !options.noCreate }
+  return createBackupIn((work) => withRepository(settings, access, work), options)
+}
+
+/** Opens the repository only once the source is known to have data. */
+export async function createBackupIn(
+  openRepository: (work: (repository: Repository) => Promise<CreateResult>) => Promise<CreateResult>,
+  options: CreateOptions,
+): Promise<CreateResult> {
   const startedMs = Date.now()
   const source = await openSource(options, options)
   try {
@@ -74,8 +83,7 @@ export async function createBackup(options: CreateOptions): Promise<CreateResult
         hint: "Pass a server's data directory or zoo.cfg.",
       })
     }
-    const access = { signal: options.signal, write: true, create: !options.noCreate }
-    return await withRepository(settings, access, async (repository) => {
+    return await openRepository(async (repository) => {
       if (repository.isNew) options.onCreated?.(repository)
       return backUpUntilStable(new Catalog(repository), source, listing, { ...options, startedMs })
     })

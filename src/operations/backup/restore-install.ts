@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
-import { onEach } from '../../change/install/site.ts'
+import { idOfSite, onEach } from '../../change/install/site.ts'
 import { stageFiles } from '../../change/install/stage.ts'
 import { releaseOf } from '../../config/release.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
@@ -21,24 +21,43 @@ import type { Replacement } from '../install/replacement.ts'
 import { sampleOf } from '../install/served.ts'
 import type { JobChange } from '../member/rehearse.ts'
 import { membershipIn } from '../recover/old-members.ts'
+import { type Repeat, withReplacementAdvice } from './replacement-advice.ts'
 import { type RestoreOptions, withRestoredTree } from './restore.ts'
 import { lossOnMembers, originFindings, originNote, restoreRefusal } from './restore-checks.ts'
 import { restoreParts } from './restore-parts.ts'
-import type { RestoredTree } from './restored-tree.ts'
+import { type RestoredTree, restoredTree } from './restored-tree.ts'
+import { treeWithUnsavedData } from './unsaved-data.ts'
 
 /** Plans the restore, and passes it to `use`. Throws `usage` and `input.*`. */
 export async function withInstalledRestore<T>(
   options: Omit<RestoreOptions, 'output'>,
-  install: InstallOptions,
+  { repeat, ...install }: InstallOptions & { readonly repeat: Repeat },
   use: (change: JobChange) => Promise<T>,
 ): Promise<T> {
   const { target, findings } = await withWindowFinding(install.live)
   const members = await openAllMembers(serverWork(target, install), options.acceptLoss)
   const { sites, refused } = members
   if (refused !== null) {
-    return use(refusedChange(emptyPlan('backup restore', { ensemble: target.ensemble }), refused, findings))
+    const plan = emptyPlan('backup restore', { ensemble: target.ensemble })
+    const attendance = { servers: target.servers, reachedIds: sites.map(idOfSite) }
+    return use(refusedChange(plan, withReplacementAdvice(refused, attendance, repeat), findings))
   }
 
+  const destination = { target, findings, members, install }
+  return withTreeForMembers(options, install, sites, use, (catalog, tree, request) =>
+    planInstall(catalog, tree, destination, request),
+  )
+}
+
+/** Like `withRestoredTree`, with the release of these members and with the transactions that only they have. */
+export async function withTreeForMembers<T>(
+  options: Omit<RestoreOptions, 'output'>,
+  install: InstallOptions,
+  sites: readonly MemberSite[],
+  use: (change: JobChange) => Promise<T>,
+  plan: (catalog: Catalog, tree: RestoredTree, request: RestoreOptions) => Promise<JobChange>,
+): Promise<T> {
+  const { target } = install.live
   const runningRelease = sites.flatMap(({ answer }) => releaseOf(answer?.version ?? '')?.name ?? [])[0]
   const release = options.zookeeper ?? runningRelease ?? target.zookeeper ?? undefined
   const scratch = await temporaryDirectory('zkops-restore-')
@@ -48,9 +67,11 @@ export async function withInstalledRestore<T>(
     output: join(scratch.directory, 'tree'),
     repository: { ...options.repository, listed: target.backup },
   }
-  const destination = { target, findings, members, install }
-  const plan = (catalog: Catalog, tree: RestoredTree) => planInstall(catalog, tree, destination, request)
-  return withRestoredTree(request, use, plan).finally(scratch.remove)
+  const buildTree = (catalog: Catalog) =>
+    sites.some(holdsData) ? treeWithUnsavedData(catalog, request, install.live) : restoredTree(catalog, request)
+  return withRestoredTree(request, use, (catalog, tree) => plan(catalog, tree, request), buildTree).finally(
+    scratch.remove,
+  )
 }
 
 /** The ensemble that receives the tree, and the options for stopping and starting its members. */
@@ -61,15 +82,15 @@ interface Destination extends Pick<FoundTarget, 'target' | 'findings'> {
 
 async function planInstall(
   catalog: Catalog,
-  restoredTree: RestoredTree,
+  restored: RestoredTree,
   { target, findings, members, install }: Destination,
   request: RestoreOptions,
 ): Promise<JobChange> {
   const { sites, membership } = members
-  const { fetched, draft } = restoredTree
+  const { fetched, draft } = restored
   const isEnsemble = formsEnsemble(sites)
   const knownEpoch = isEnsemble ? highestEpoch(sites) : null
-  const parts = restoreParts(catalog, restoredTree, knownEpoch, request)
+  const parts = restoreParts(catalog, restored, knownEpoch, request)
   const { base, notes, epoch } = parts
 
   const treeBytes = serializedSize(draft.content.tree)
@@ -126,7 +147,11 @@ async function writeAndUpload(
 }
 
 /** The loss of the restore itself, and of any data that it replaces on the members. */
-function installLoss({ loses, base }: RestoreParts, sites: readonly MemberSite[], hasOriginWarning: boolean): Loss {
+export function installLoss(
+  { loses, base }: RestoreParts,
+  sites: readonly MemberSite[],
+  hasOriginWarning: boolean,
+): Loss {
   if (!sites.some(holdsData)) return loses
   const answers = sites.flatMap(({ answer }) => answer ?? [])
   return lossOnMembers(loses, base.zxid, answers, hasOriginWarning)

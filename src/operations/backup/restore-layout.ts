@@ -54,12 +54,11 @@ export function ensembleLayout(
   const { output } = options
   const bundle = bundleId('backup restore')
   const { generated, refused } = generateMembers(newMembers, release, options, requiredProperties, bundle)
-  const defaultsWarning = 'no --from was passed, so the members get minimal settings'
   return {
     directories: generated.map(({ own, installer }) => ({ subdirectory: String(own.id), files: installer.files })),
     serverEntries: generated.map(serverEntryOf),
     configureSteps: generated.map((member) => configureStep(member, output)),
-    findings: newMembers.plain ? [backupFinding('backup.default-settings', 'warning', defaultsWarning)] : [],
+    findings: settingsFindings(newMembers),
     refused,
     deploymentNotes: () => [
       'the stored membership (/zookeeper/config) is replaced, so the new members contact only each other',
@@ -68,7 +67,12 @@ export function ensembleLayout(
   }
 }
 
-const serverEntryOf = ({ own }: GeneratedMember): string => `server.${own.id}=${own.value}`
+export function settingsFindings({ plain }: WantedMembers): readonly Finding[] {
+  const message = 'no --from was passed, so the members get minimal settings'
+  return plain ? [backupFinding('backup.default-settings', 'warning', message)] : []
+}
+
+export const serverEntryOf = ({ own }: GeneratedMember): string => `server.${own.id}=${own.value}`
 
 function configureStep(member: GeneratedMember, output: string): Omit<PlanStep, 'n'> {
   const fileNames = member.installer.files.map(({ name }) => name).join(', ')

@@ -22,11 +22,12 @@ const SESSION_NOTES: Readonly<Record<RestoreOptions['sessions'], string>> = {
 
 /** What every restore plans and writes. `knownEpoch` is the highest on the members, or null for a standalone server. */
 export function restoreParts(
-  catalog: Catalog,
-  { fetched, draft }: RestoredTree,
+  storedCatalog: Catalog,
+  { fetched, draft, unsaved }: RestoredTree,
   knownEpoch: number | null,
   options: RestoreOptions,
 ) {
+  const catalog = unsaved?.catalog ?? storedCatalog
   const { repository, timelines } = catalog
   const { timeline, history, juteMaxbuffer } = fetched
   const { sessions } = options
@@ -66,6 +67,7 @@ export function restoreParts(
     ],
     notes: [
       `restore point: ${fetched.text} on timeline ${timeline}; last transaction included: ${draft.source.last}`,
+      ...(unsaved === undefined ? [] : [unsaved.note]),
       SESSION_NOTES[sessions],
       epoch === undefined
         ? `restart the clients: a standalone server at ${hex64(zxid)} rejects running clients that have seen a higher zxid`
@@ -73,8 +75,9 @@ export function restoreParts(
     ],
     /** `entries` become the stored membership. */
     async write(entries: readonly string[], directories: readonly DataDirectory[]): Promise<readonly Check[]> {
+      await unsaved?.save()
       const content = await withMembership(draft.content, entries, fetched.directory)
-      if (acceptedEpoch !== null) await reserveEpoch(catalog, acceptedEpoch)
+      if (acceptedEpoch !== null) await reserveEpoch(storedCatalog, acceptedEpoch)
       return [
         draft.check,
         ...(await writeRestored({ content, name: draft.name }, directories, { ...options, juteMaxbuffer })),

@@ -22,6 +22,7 @@ import {
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import type { TaskContext } from '../../support/progress.ts'
+import { impliedRelease } from '../recover/draft.ts'
 import { type MembersOptions, type WantedMembers, wantedMembers } from '../recover/members.ts'
 import type { RecoverOptions } from '../recover/options.ts'
 import { ensembleLayout, type RestoreLayout, standaloneLayout } from './restore-layout.ts'
@@ -53,6 +54,7 @@ export async function withRestoredTree<T>(
   options: RestoreOptions,
   use: (change: Change) => Promise<T>,
   plan: (catalog: Catalog, tree: RestoredTree) => Promise<Change>,
+  buildTree: (catalog: Catalog, options: RestoreOptions) => Promise<RestoredTree> = restoredTree,
 ): Promise<T> {
   return withRepository(backupSettings(options.repository), options, async (repository) => {
     const refuse = (code: string, why: string): Promise<T> =>
@@ -63,7 +65,7 @@ export async function withRestoredTree<T>(
     if (outputObstacle !== undefined) return refuse(outputObstacle.code, outputObstacle.why)
 
     const catalog = await new Catalog(repository).refresh()
-    const tree = await restoredTree(catalog, options).catch((error) =>
+    const tree = await buildTree(catalog, options).catch((error) =>
       isKind(error, 'refused') ? error : Promise.reject(error),
     )
     if (tree instanceof ZkopsError) {
@@ -88,9 +90,7 @@ async function planRestore(
   const isStandalone = newMembers === undefined
   const knownEpoch = isStandalone ? null : NEW_MEMBER_EPOCH
   const { base, loses, epoch, highestEpoch, ...parts } = restoreParts(catalog, restored, knownEpoch, options)
-  // Servers have maintained /zookeeper/config since 3.5.
-  const releaseOfData = draft.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'
-  const release = releaseFor(options.zookeeper ?? newMembers?.zookeeper ?? releaseOfData)
+  const release = releaseFor(options.zookeeper ?? newMembers?.zookeeper ?? impliedRelease(draft))
   const layout = isStandalone
     ? standaloneLayout(draft.required, output)
     : ensembleLayout(newMembers, release, draft.required, options)

@@ -16,6 +16,15 @@ export interface RestoredTree {
   /** The tree reads its values from these files, so they must stay until it is written. */
   readonly fetched: FetchedPointInTime
   readonly draft: TreeDraft
+  /** Set if the point was selected with data that only the members have so far. */
+  readonly unsaved?: UnsavedData
+}
+
+export interface UnsavedData {
+  /** The repository as it will be after `save`. */
+  readonly catalog: Catalog
+  readonly note: string
+  save(): Promise<unknown>
 }
 
 /**

@@ -36,7 +36,7 @@ export function highestEpoch(sites: readonly MemberSite[]): number {
 }
 
 /** Opens each server of the inventory, and collects the errors of the others by id. */
-async function openSites(work: ServerWork) {
+export async function openSites(work: ServerWork) {
   const failures = new Map<number, ZkopsError>()
   const tryOpen = (server: InventoryServer) =>
     openSite(server, work).catch((error) => {

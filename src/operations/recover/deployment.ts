@@ -26,10 +26,9 @@ export interface RecoveryData extends JobData {
   readonly inventoryUndo: readonly string[]
 }
 
-const KIND = 'recover apply'
-
 /** Undefined unless the same recovery was interrupted after its installation began, and the hosts still have its files. */
 export async function continuedRecovery(
+  kind: string,
   target: Target,
   key: string,
   install: InstallOptions,
@@ -42,7 +41,7 @@ export async function continuedRecovery(
   // A shell condition: the recovery was not undone, and its files are either installed or still staged.
   const isPending = `[ ! -e "$kept-undo" ] && { [ -e "$kept/placed" ] || grep -q ${data.bundle} ${STAGE}/install.sh; }`
   if (!(await holdsOnAll(sites, data.bundle, isPending, work.signal))) return undefined
-  const plan = { kind: KIND, base: { ensemble: target.ensemble, bundle: data.bundle }, loses: LOSES_NOTHING }
+  const plan = { kind, base: { ensemble: target.ensemble, bundle: data.bundle }, loses: LOSES_NOTHING }
   const deployment = await deploymentOf(data, target, work, { mayRun: true })
   return jobChange({ ...plan, ...deployment, notes: [CONTINUED], findings: [] }, null, work)
 }

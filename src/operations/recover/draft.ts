@@ -93,7 +93,7 @@ async function restoreTree(location: DataLocation, options: RecoverOptions): Pro
 }
 
 /** /zookeeper/config was added in 3.5, so a tree without it is from 3.4. */
-function impliedRelease({ content }: TreeDraft): string | undefined {
+export function impliedRelease({ content }: TreeDraft): string | undefined {
   return content.tree.lookup('/zookeeper/config') ? undefined : '3.4'
 }
 

@@ -19,9 +19,31 @@ export async function requireFenced(
   throwIfRefused(fenceRefusal(overview.members, survivorIds))
 }
 
+/** The same for a restore, which also stops survivors that serve. */
+export async function requireOthersFenced(
+  target: Target,
+  survivorIds: readonly number[],
+  install: InstallOptions,
+): Promise<void> {
+  const { overview } = await observeFound({ target, findings: [] }, install)
+  throwIfRefused(unstoppableRefusal(overview.members, survivorIds))
+}
+
+/** Pure. */
+export function unstoppableRefusal(members: readonly ObservedMember[], survivors: readonly number[]): Refusal | null {
+  const running = otherRunningMember(members, survivors)
+  if (running === undefined) return null
+  return refusal('running-server', `${nameOf(running)} is running, but zkops cannot stop it. Stop it, and fence it`)
+}
+
+const nameOf = (member: ObservedMember): string => `server ${idOf(member)} (${member.address.host})`
+
+function otherRunningMember(members: readonly ObservedMember[], survivors: readonly number[]) {
+  return members.find((member) => member.answer !== null && !survivors.includes(idOf(member)!))
+}
+
 /** zkops cannot fence a member, but it can see one that runs. `survivors` are stopped by the plan. Pure. */
 export function fenceRefusal(members: readonly ObservedMember[], survivors: readonly number[]): Refusal | null {
-  const nameOf = (member: ObservedMember): string => `server ${idOf(member)} (${member.address.host})`
   const serving = members.find((member) => isInQuorum(member) || ['serving', 'standalone'].includes(stateOf(member)))
   if (serving !== undefined) {
     return refusal(
@@ -29,7 +51,7 @@ export function fenceRefusal(members: readonly ObservedMember[], survivors: read
       `${nameOf(serving)} serves clients, so the quorum is not lost. To replace a lost member, see: zkops reconfig replace --help`,
     )
   }
-  const running = members.find((member) => member.answer !== null && !survivors.includes(idOf(member)!))
+  const running = otherRunningMember(members, survivors)
   if (running === undefined) return null
   return refusal('running-server', `${nameOf(running)} is running. Pass it in --member as a survivor, or fence it`)
 }

@@ -73,6 +73,7 @@ describeInFull('the output in the guides', () => {
     const { page, follow } = guideOn(ensemble.operator, 'restore')
     await ensemble.operator.must('zkops rm /app -c zk1 --execute', { user: 'admin' })
 
+    await follow('zkops config generate', '--execute')
     await follow('zkops backup create')
     await follow('zkops backup restore', '--execute --confirm zk1')
     expect((await ensemble.zkops('get /app -c zk2')).stdout).toContain('good')

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { sitesName } from '../../../src/change/install/site.ts'
 import {
   lossOnMembers,
   originFindings,
@@ -12,7 +13,7 @@ import { absentRefusal, contradictionRefusal, siteRefusal } from '../../../src/o
 import { ownerNotes, ownerRefusal } from '../../../src/operations/install/owner.ts'
 import { moveRefusal } from '../../../src/operations/install/rehearse.ts'
 import { firstQuorum } from '../../../src/operations/install/start.ts'
-import { fenceRefusal } from '../../../src/operations/recover/fence.ts'
+import { fenceRefusal, unstoppableRefusal } from '../../../src/operations/recover/fence.ts'
 import { expectedLaunch } from '../../../src/operations/recover/hosts.ts'
 import { LOSES_NOTHING } from '../../../src/support/change.ts'
 import { NEEDS, newHost } from '../../helpers/builders/new-host.ts'
@@ -180,6 +181,23 @@ test('a recovery needs a lost quorum, and no running member besides the survivor
   expect(fenceRefusal(members('looking', null, null), [1])).toBeNull()
   expect(fenceRefusal(members('looking', 'looking', null), [1])?.why).toContain('server 2 (zk) is running')
   expect(fenceRefusal(members('following', 'leading', null), [1, 2])?.why).toContain('the quorum is not lost')
+})
+
+test('a restore onto other hosts stops serving survivors, but needs the other members fenced', () => {
+  const members = (...states) =>
+    states.map((state, i) => ({ address: { id: i + 1, host: 'zk' }, answer: state && { state }, failures: [] }))
+  expect(unstoppableRefusal(members('following', 'leading', null), [1, 2])).toBeNull()
+  expect(unstoppableRefusal(members('following', 'leading', 'following'), [1, 2])).toMatchObject({
+    code: 'refused.running-server',
+    why: expect.stringContaining('server 3 (zk) is running'),
+  })
+})
+
+test('a plan names pods without their domain', () => {
+  const pod = (id) => ({
+    executor: { id, host: `zk-${id - 1}.zk-headless.prod.svc.cluster.local`, pod: `zk-${id - 1}` },
+  })
+  expect(sitesName([pod(1), pod(2)])).toBe('servers 1, 2 (zk-0, zk-1)')
 })
 
 test('a recovered member is expected to run as the survivors did', () => {
