@@ -17,7 +17,12 @@ import type { Resolver } from './resolver.ts'
 import { selectTargetSource } from './select.ts'
 
 /** The flags that stand for the default input. */
-export type DefaultInput = Selector & { readonly member?: number; readonly config?: string } & ServerUid
+export type DefaultInput = Selector & { readonly member?: number; readonly config?: string } & ServerUid & HostServer
+
+interface HostServer {
+  /** `config` is that of a process or a service, which a change without a path finds too, and stops. */
+  readonly isHostServer?: boolean | undefined
+}
 
 interface ServerUid {
   /** The user, other than root, whose process or home directory has supplied `config`. */
@@ -84,19 +89,19 @@ async function inputOfThisHost(
   need: InputNeed,
   targets: Resolver,
 ): Promise<DefaultInput | undefined> {
-  const { hasServer, config, serverUid, hasAllMembers } = await localFiles({ scheme: 'local' }, selector, need)
+  const { hasServer, hasAllMembers, ...files } = await localFiles({ scheme: 'local' }, selector, need)
   if (!hasServer) return undefined
   if (hasAllMembers) return { connect: THIS_HOST }
-  if (config !== undefined) {
+  if (files.config !== undefined) {
     // A live command would prefer an inventory to this host.
     targets.selectFilesInPlace(attempt(() => findInventory(targets.search)) ? THIS_HOST : undefined)
-    return { config, serverUid }
+    return files
   }
   const { localMember } = await import('./own-member.ts')
   return localMember({ ...selector, connect: THIS_HOST }, targets)
 }
 
-interface LocalFiles extends ServerUid {
+interface LocalFiles extends ServerUid, HostServer {
   readonly hasServer: boolean
   /** The zoo.cfg of this host's server, if its files are to be read in place. */
   readonly config?: string
@@ -121,7 +126,8 @@ async function localFiles(
   const hasAbsolutePaths = ['dataDir', 'dataLogDir'].every((key) => isAbsolute(settings.get(key)?.value || '/'))
   const readsInPlace = inPlace && !selector.sudo && hasAbsolutePaths
   const serverUid = supplierOf(server) || undefined
-  return readsInPlace ? { hasServer: true, config: server.config, serverUid } : { hasServer: true }
+  const isHostServer = server.origin === 'process' || server.origin === 'service'
+  return readsInPlace ? { hasServer: true, config: server.config, serverUid, isHostServer } : { hasServer: true }
 }
 
 /** Any user can start a process, or leave an installation in a home directory. */

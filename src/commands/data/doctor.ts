@@ -3,7 +3,12 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags, swallowedPath } from '../../cli/flags/doctor.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
-import { type DoctorResult, diagnose, isHealthyResult } from '../../operations/data/doctor/doctor.ts'
+import {
+  type DoctorOptions,
+  type DoctorResult,
+  diagnose,
+  isHealthyResult,
+} from '../../operations/data/doctor/doctor.ts'
 import { memberToExamine } from '../../operations/data/doctor/member.ts'
 import { doctorText } from '../../render/data/doctor.ts'
 import { requireOnlyPaths } from '../../support/host-address.ts'
@@ -49,6 +54,7 @@ export default class DataDoctor extends ZkopsCommand {
       assumeWritable: flags['assume-writable'],
       checkHistory: flags['check-history'],
       checkHost: true,
+      isHostServer: (flags as Pick<DoctorOptions, 'isHostServer'>).isHostServer,
       ...this.context,
     })
     process.exitCode = isHealthyResult(result) ? ExitCode.Ok : ExitCode.Findings

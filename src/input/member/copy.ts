@@ -58,7 +58,7 @@ export async function mirrorMember(
 function registerMemberPaths(root: string, { id, host }: InventoryServer, { showsHost }: MemberOptions): void {
   const prefix = showsHost ? `${host}:` : ''
   const explanation = showsHost ? 'HOST:PATH is a path on that member' : `The paths are on server ${id} (${host})`
-  registerTemporaryName(root, prefix, `${explanation}: run any command without --member there.`)
+  registerTemporaryName(root, prefix, `${explanation}. Run the commands that name such a path on that host.`)
 }
 
 /** Adds the directories, a placeholder for each data file, and the configuration files that the survey has read. */

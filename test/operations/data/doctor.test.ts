@@ -561,6 +561,17 @@ describe('configuration', () => {
     expect(await say()).toMatchObject({ message: expect.stringContaining('My id 9 not in the peer list') })
   })
 
+  test('a lost myid is written if the member is known, unless the data is lost too', async () => {
+    const v = victim('3.8.6/ensemble/server.3')
+    const config = member(v, [])
+    const commands = async (memberId?: number) =>
+      (await doctor(v.dir, { config, memberId })).remedies.map(({ command }) => command).join('\n')
+    expect(await commands(3)).toBe(`echo 3 > ${join(v.dir, 'myid')}`)
+    expect(await commands()).toContain('zkops config lint')
+    rmSync(v.version2, { recursive: true })
+    expect(await commands(3)).not.toContain('echo')
+  })
+
   test('dataLogDir of the configuration, and logs left in dataDir', async () => {
     const v = victim()
     const config = join(v.dir, 'zoo.cfg')

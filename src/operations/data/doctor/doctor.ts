@@ -30,12 +30,16 @@ import { laterFaults } from './later-faults.ts'
 import { PORT_IN_USE, type PortCheck } from './ports.ts'
 import { type ChainLink, type Prediction, predictionOf } from './prediction.ts'
 import { withPrivileges } from './privileges.ts'
-import type { Remedy } from './remedy.ts'
+import type { DoctorArguments, Remedy } from './remedy.ts'
 import type { RunningServer } from './running.ts'
 import { withRefusal } from './start-stages.ts'
 import type { Alternative } from './trials.ts'
 
-export interface DoctorOptions extends ServerPathOptions, AccessOptions, TaskContext {
+export interface DoctorOptions
+  extends ServerPathOptions,
+    AccessOptions,
+    TaskContext,
+    Pick<DoctorArguments, 'isHostServer'> {
   /** A release or release line. If undefined, every release that could have written the files is considered. */
   readonly server: string | undefined
   /** Also compare the tree with the older snapshots and logs. */
@@ -45,6 +49,8 @@ export interface DoctorOptions extends ServerPathOptions, AccessOptions, TaskCon
   readonly peers: readonly string[]
   /** The server that runs on a member's files. One on this machine is found without it. */
   readonly running?: RunningServer | undefined
+  /** The id of the member whose host these files are known to come from. */
+  readonly memberId?: number | undefined
 }
 
 export interface DoctorFacts extends ServerFacts {

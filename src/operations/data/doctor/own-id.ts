@@ -13,7 +13,7 @@ import { openInput } from '../../../input/open.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { ownNames } from '../../../support/own-names.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { commandProposal } from './proposals.ts'
+import { commandProposal, type RemedyContext } from './proposals.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
 
 const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1'])
@@ -43,9 +43,9 @@ export async function myidFindings(serverPaths: ServerPaths, peers: readonly str
   return duplicates
 }
 
-/** Rewrites an invalid myid if its text or this host's address shows the id. */
-export function myidProposals(serverPaths: ServerPaths): readonly Proposal[] {
-  const id = resolveMyid(serverPaths.layout).value ?? memberOnThisHost(serverPaths)
+/** Writes a missing or invalid myid if its text, the selected member or this host's address shows the id. */
+export function myidProposals({ serverPaths, given }: RemedyContext): readonly Proposal[] {
+  const id = resolveMyid(serverPaths.layout).value ?? given.memberId ?? memberOnThisHost(serverPaths)
   if (id === undefined) return []
   const why = 'myid must contain only the server id, without spaces or a byte order mark'
   return [commandProposal('redirection', `echo ${id} > ${quoted(myidFile(serverPaths.dataDir))}`, NOTHING, why)]

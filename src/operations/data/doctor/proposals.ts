@@ -29,7 +29,7 @@ export interface RemedyContext {
   /** The server must have had logs, and none is left. */
   readonly hasLostLogs: boolean
   readonly serverPaths: ServerPaths
-  readonly given: DoctorArguments & { readonly peers: readonly string[] }
+  readonly given: DoctorArguments & { readonly peers: readonly string[]; readonly memberId?: number | undefined }
   /** The peers as the user passed them. `given.peers` holds their log directories. */
   readonly members: readonly string[]
   readonly options: JudgeOptions
@@ -124,8 +124,10 @@ export function resyncProposals(context: Pick<RemedyContext, 'serverPaths' | 'gi
   if (context.serverPaths.role !== 'quorum' || isOnlyMember) return []
   const loses =
     'nothing, if a quorum without this member has its writes; otherwise, transactions that only this member has'
-  const why =
-    'the member starts without data and receives a full copy from the leader; add --connect HOST:PORT of another member to verify that nothing is lost'
+  const proof = context.given.isHostServer
+    ? 'the repair first verifies that nothing is lost'
+    : 'add --connect HOST:PORT of another member to verify that nothing is lost'
+  const why = `the member starts without data and receives a full copy from the leader; ${proof}`
   return [repairProposal(context, 'data.resync', { kind: 'resync' }, loses, why)]
 }
 

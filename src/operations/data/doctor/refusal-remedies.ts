@@ -111,8 +111,9 @@ async function forUnknownType({ file }: Refusal, context: RemedyContext): Promis
 }
 
 /** Returns the remedies for faults of the directories, the permissions and the configuration. */
-async function forSetupRefusal({ code, file }: Refusal, context: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, serverPaths } = context
+async function forSetupRefusal(refusal: Refusal, context: RemedyContext): Promise<readonly Proposal[]> {
+  const { code, file } = refusal
+  const { start } = context
   // A directory with the name of a log is also reported as unreadable.
   if (file !== undefined && start.logs.some((log) => log.file === file) && isDirectorySync(file)) {
     return quarantineDirectories(context, 'log.directory', [file])
@@ -133,12 +134,20 @@ async function forSetupRefusal({ code, file }: Refusal, context: RemedyContext):
     case 'data.not-writable':
       // Permissions are fixed by the prerequisites (prerequisites.ts).
       return []
-    case 'data.config': {
-      if (file === myidFile(serverPaths.dataDir)) return myidProposals(serverPaths)
-      const command = `zkops config lint ${quoted(serverPaths.config?.member.file ?? serverPaths.dir)} --check-files`
-      return [commandProposal('inspection', command, NOTHING, 'lint explains the fault in the configuration')]
-    }
+    case 'data.config':
+      return forConfigRefusal(refusal, context)
     default:
       return resyncProposals(context)
   }
+}
+
+function forConfigRefusal({ file, message }: Refusal, context: RemedyContext): readonly Proposal[] {
+  const { start, serverPaths } = context
+  if (file === myidFile(serverPaths.dataDir)) return myidProposals(context)
+  // Without its data too, the member needs a resync, and an id alone would let it start empty.
+  const lacksOnlyId = message.includes('myid file is missing') && start.logs.length > 0
+  const idProposals = lacksOnlyId ? myidProposals(context) : []
+  if (idProposals.length > 0) return idProposals
+  const command = `zkops config lint ${quoted(serverPaths.config?.member.file ?? serverPaths.dir)} --check-files`
+  return [commandProposal('inspection', command, NOTHING, 'lint explains the fault in the configuration')]
 }

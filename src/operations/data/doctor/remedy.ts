@@ -85,19 +85,25 @@ export interface DoctorArguments {
   readonly role?: string | undefined
   readonly user?: string | undefined
   readonly jvmFlags: readonly string[]
+  /** The files are those of this host's server. A change then names no path, so that it can stop and start that server. */
+  readonly isHostServer?: boolean | undefined
 }
 
 /** Builds the `data repair` command for a remedy, with the doctor's arguments. */
 export function repairCommand(doctorArguments: DoctorArguments, code: string, peers: readonly string[] = []): string {
   const peerFlags = peers.map((peer) => `--peer ${quoted(peer)}`)
-  return [
-    'zkops data repair',
-    quoted(doctorArguments.dir),
-    '--remedy',
-    code,
-    ...flagsOf(doctorArguments),
-    ...peerFlags,
-  ].join(' ')
+  return changeCommand('zkops data repair', doctorArguments, ['--remedy', code], peerFlags)
+}
+
+function changeCommand(
+  name: string,
+  given: DoctorArguments,
+  before: readonly string[],
+  after: readonly string[],
+): string {
+  const operands = given.isHostServer ? [] : [quoted(given.dir)]
+  const flags = flagsOf(given.isHostServer ? { ...given, config: undefined, logDir: undefined } : given)
+  return [name, ...operands, ...before, ...flags, ...after].join(' ')
 }
 
 /** Builds the `data doctor` command, optionally with an additional JVM flag. */
@@ -107,9 +113,9 @@ export function doctorCommand(doctorArguments: DoctorArguments, jvmFlag?: string
 }
 
 /** Builds the command that creates a first snapshot from the logs, for a server of `releaseLine`. */
-export function seedCommand({ dir, config, logDir }: DoctorArguments, releaseLine: string): string {
-  const flags = flagsOf({ dir, config, logDir, jvmFlags: [] })
-  return ['zkops data seed', quoted(dir), ...flags, '--zookeeper', releaseLine].join(' ')
+export function seedCommand({ dir, config, logDir, isHostServer }: DoctorArguments, releaseLine: string): string {
+  const input = { dir, config, logDir, isHostServer, jvmFlags: [] }
+  return changeCommand('zkops data seed', input, [], ['--zookeeper', releaseLine])
 }
 
 function flagsOf({ dir, config, logDir, server, role, user, jvmFlags }: DoctorArguments): readonly string[] {
