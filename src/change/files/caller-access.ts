@@ -12,7 +12,9 @@ import { BUNDLE_FILE, UNDO_DIRECTORY } from './undo-bundle.ts'
 
 export function checkCaller(change: OfflineChange): Change {
   const { plan, findings, directories = [] } = change
-  if (change.refused !== null || plan.steps.length === 0 || directories.length === 0) return change
+  // Consent to a loss is asked for last, so that the command which gives it is not refused.
+  const isRefused = change.refused !== null && change.refused.code !== 'refused.loss'
+  if (isRefused || plan.steps.length === 0 || directories.length === 0) return change
   const [snapshots, logs = snapshots] = directories as [snapshots: string, logs?: string]
   const root = rootOf(snapshots)
   const refused = stepsRefusal(plan.steps, root)

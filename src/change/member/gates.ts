@@ -11,37 +11,40 @@ export interface StopRequest {
   readonly member: RollMember
   readonly survey: Pick<Survey, 'state' | 'process' | 'clock'>
   readonly isPortOpen: boolean
-  /** Its engine keeps restarting it, on files from which no server starts. */
+  /** No server starts from its files. */
+  readonly failsToLoad?: boolean
+  /** The engine of its container keeps restarting it, on files that have a fault. */
   readonly isInCrashLoop?: boolean
   readonly files: StopVerdict
   readonly accept: readonly string[]
-  /** The flags that select the member, each after a space. */
-  readonly flags: string
 }
 
 const CRASH_LOOP_MS = 60_000
+
+/** The member is named, because the repair of one member may plan those of others, and report their advice. */
+export const repairOf = (id: number): string => `zkops data repair --member ${id}`
 
 /** Whether the other members serve, and would go on without this one. */
 export const othersServe = (view: RollView, id: number): boolean =>
   view.leaders.length <= 1 && hasQuorumWithout(view, id) && syncCountMismatch(view) === undefined
 
 /** A member that does not respond may still serve, unless its host shows no process, or only one of a crash loop. */
-function mayServe({ member, survey, isPortOpen, isInCrashLoop }: StopRequest, view: RollView): boolean {
+function mayServe({ member, survey, isPortOpen, failsToLoad, isInCrashLoop }: StopRequest, view: RollView): boolean {
   const { answer, state, unreached } = member
   if (answer !== null) return state !== 'looking' && state !== 'read-only'
   if (survey.state === 'absent') return false
   // While another member serves, there is a quorum that this one may belong to.
   if (view.members.some(({ ready }) => ready)) return true
-  // A standalone server opens its port before it loads its data, so in a crash loop the port proves nothing.
-  if (isInCrashLoop) return false
-  return unreached || isPortOpen || hasOutlivedCrashLoop(survey)
+  // A server opens its port before it loads its data, so in a crash loop the port proves nothing.
+  const isYoung = hasYoungProcess(survey)
+  if (isInCrashLoop || (failsToLoad && isYoung)) return false
+  return unreached || isPortOpen || (survey.process !== undefined && !isYoung)
 }
 
 /** A process whose start time is unknown counts as an old one. */
-function hasOutlivedCrashLoop({ process, clock }: StopRequest['survey']): boolean {
-  if (!process) return false
+function hasYoungProcess({ process, clock }: StopRequest['survey']): boolean {
   const hostNowMs = Date.now() + (clock?.minMs ?? 0)
-  return hostNowMs - (process.startedAtMs ?? 0) > CRASH_LOOP_MS
+  return hostNowMs - (process?.startedAtMs ?? 0) <= CRASH_LOOP_MS
 }
 
 /**
@@ -49,13 +52,13 @@ function hasOutlivedCrashLoop({ process, clock }: StopRequest['survey']): boolea
  * (`files.answer` is 'no'), unless it can get that data back from the other members.
  */
 export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {
-  const { member, files, flags } = request
-  const { id, name } = member
+  const { member, files } = request
+  const { id } = member
   const serves = member.isOutsider || mayServe(request, view)
   const isSpare = othersServe(view, id)
   const servesOnlyCopy = serves && files.answer === 'no' && files.isOnlyCopy
   const othersHaveItsData = isSpare && !member.isOutsider && !servesOnlyCopy
-  if (files.answer === 'no' && !othersHaveItsData) return unsavedRefusal(name, files, flags)
+  if (files.answer === 'no' && !othersHaveItsData) return unsavedRefusal(id, files)
 
   const mayCauseOutage = serves && !isSpare && member.role !== 'observer'
   return mayCauseOutage ? outageRefusal(view, request) : null
@@ -83,8 +86,8 @@ function outageRefusal(view: RollView, { member, files, accept }: StopRequest): 
   return refusal(member.state === 'standalone' ? 'standalone' : 'no-spare', why)
 }
 
-export function unsavedRefusal(name: string, files: StopVerdict, flags: string): Refusal | null {
+export function unsavedRefusal(id: number, files: StopVerdict): Refusal | null {
   if (files.answer !== 'no') return null
-  const { problem, remedy } = stopWarning(name, files, flags)
+  const { problem, remedy } = stopWarning(`server ${id}`, files, ` --member ${id}`)
   return refusal('forgetful', `${problem}. ${remedy}`)
 }

@@ -9,10 +9,12 @@ import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ACCEPT_DOWNTIME, DOWNTIME } from '../restart/rollout.ts'
 import { hasQuorumWithout, type RollMember, type RollView, votersIn } from '../restart/view.ts'
-import { othersServe, type StopRequest } from './gates.ts'
+import { othersServe, repairOf } from './gates.ts'
 
 export const SET_ASIDE = 'data.set-aside'
 export const RESYNC_OTHERS = 'data.resync-others'
+/** That remedy stops all members, so it is refused without this consent. */
+const KEEP_OWN_DATA = `${RESYNC_OTHERS} --accept ${DOWNTIME}`
 
 /** A voter that lacks writes which it has acknowledged could elect a leader that lacks them too. */
 export function forgetfulStartRefusal(view: RollView, { id, name, role }: RollMember): Refusal | null {
@@ -42,14 +44,14 @@ export function otherEnsembleRefusal(
   return refusal('wrong-member', `${why}. Correct exec or config in zkops.yaml`)
 }
 
-/** A member's history may be set aside only for one that the others serve. `flags` select the member. */
-export function setAsideRefusal(view: RollView, { id, name, answer }: RollMember, flags: string): Refusal | null {
+/** A member's history may be set aside only for one that the others serve. */
+export function setAsideRefusal(view: RollView, { id, name, answer }: RollMember): Refusal | null {
   if (!othersServe(view, id)) {
     return refusal('no-leader', `the other members have no quorum, so ${name} may have the only copy of the data`)
   }
   const isOnlyMemberWithZnodes = !hasEmptyTree(answer) && hasEmptyTree(view.overview.leader?.answer)
   if (!isOnlyMemberWithZnodes) return null
-  const keepCommand = `zkops data repair${flags} --remedy ${RESYNC_OTHERS}`
+  const keepCommand = `${repairOf(id)} --remedy ${KEEP_OWN_DATA}`
   return refusal(
     'other-command',
     `the other members have no znodes. To continue with the data of ${name}, run: ${keepCommand}`,
@@ -62,7 +64,6 @@ interface KeeperChoice {
   readonly kept: readonly string[]
   readonly lost: readonly string[]
   readonly accept: readonly string[]
-  /** The flags that select the ensemble. */
 }
 
 /** Judges `data.resync-others`, which replaces the data of all other members with that of one member, the keeper. */
@@ -71,11 +72,12 @@ export function keeperRefusal({ keeper, kept, lost, accept }: KeeperChoice): Ref
   if (!accept.includes(DOWNTIME)) return refusal('no-spare', `all members are stopped. ${ACCEPT_DOWNTIME}`)
   if (lost.length === 0) return null
   const risk = `the other members have znodes too, such as ${lost[0]}, which would remain only in their exports`
-  const command = `zkops data repair --member ${keeper} --remedy ${RESYNC_OTHERS} --accept ${DOWNTIME}`
+  const command = `${repairOf(keeper)} --remedy ${KEEP_OWN_DATA}`
   return refusal('loss', `${risk}; to accept the loss, run: ${command} --accept-loss --confirm server.${keeper}`)
 }
 
-interface JoinRequest extends Pick<StopRequest, 'member' | 'flags'> {
+interface JoinRequest {
+  readonly member: RollMember
   readonly keeper?: number | undefined
   /** The server list of the next start: null if there is none, and undefined if it is unknown. */
   readonly list: Ensemble | null | undefined
@@ -84,9 +86,9 @@ interface JoinRequest extends Pick<StopRequest, 'member' | 'flags'> {
 }
 
 /** A sync compares only zxids, so a member with another history either keeps it or loses it without notice. */
-export function joinRefusal(view: RollView, { member, flags, keeper, list, conflicts }: JoinRequest): Refusal | null {
+export function joinRefusal(view: RollView, { member, keeper, list, conflicts }: JoinRequest): Refusal | null {
   const { id, name } = member
-  const repair = `zkops data repair${flags} --remedy`
+  const repair = `${repairOf(id)} --remedy`
   if (member.isOutsider && keeper === undefined) {
     return refusal('other-command', `${name} serves outside the quorum. Run: ${repair} ${SET_ASIDE}`)
   }
@@ -96,6 +98,6 @@ export function joinRefusal(view: RollView, { member, flags, keeper, list, confl
     return refusal('membership', `${name} would serve on its own. Restore the server.N entries in its zoo.cfg`)
   }
   if (conflicts.length === 0) return null
-  const choice = `To export them and keep the quorum's data, run "${repair} ${SET_ASIDE}". To keep the data of ${name}, run "${repair} ${RESYNC_OTHERS}"`
+  const choice = `To export them and keep the quorum's data, run "${repair} ${SET_ASIDE}". To keep the data of ${name}, run "${repair} ${KEEP_OWN_DATA}"`
   return refusal('data-differs', `${name} has writes that the quorum never had, as in ${conflicts[0]}. ${choice}`)
 }

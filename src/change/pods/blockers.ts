@@ -57,7 +57,7 @@ async function restartRefusal(
 
   const { id } = executor
   const verdict = judgeStop(evidenceOf(id, answer, location.survey))
-  return unsavedRefusal(`server ${id}`, verdict, ` --member ${id}`)
+  return unsavedRefusal(id, verdict)
 }
 
 function blockedRefusal(set: PodSet, { name }: SetPod): Refusal {

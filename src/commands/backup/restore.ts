@@ -99,12 +99,12 @@ export default class BackupRestore extends ChangeCommand {
     if (install !== undefined) {
       if (flags['conf-dir'] !== undefined) throw new ZkopsError('usage', '--conf-dir requires --server')
       const { withInstalledRestore } = await import('../../operations/backup/restore-install.ts')
-      const { changeOnPods } = await import('../../operations/member/on-pods.ts')
+      const { changeOnPodsWithin } = await import('../../operations/member/on-pods.ts')
       const attempt = { command: 'backup:restore', argv: withoutConsent(this.argv), program: 'zkops' }
       const repeat = (addedFlags: readonly string[]): string => lineWith(addedFlags, attempt)
       const request = { ...install, hold: flags.hold === true, repeat }
       const dialog = this.podDialog(flags)
-      return changeOnPods('backup restore', request, dialog, (use) => withInstalledRestore(options, request, use))
+      return changeOnPodsWithin('backup restore', request, dialog, (use) => withInstalledRestore(options, request, use))
     }
 
     if (output === undefined) throw missingFlag('--output')

@@ -47,7 +47,7 @@ export default class DataInit extends ChangeCommand {
       const job = initJob(role)
       const request = { ...member, ...this.context }
       const dialog = this.podDialog(flags)
-      return changeOnPods(job.kind, request, dialog, (use) => planOnMember(job, request).then(use))
+      return changeOnPods(job.kind, request, dialog, () => planOnMember(job, request))
     }
     return this.change(await planInit({ directory: args.target, config, logDir: flags['log-dir'], myid, role }), flags)
   }

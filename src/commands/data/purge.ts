@@ -66,8 +66,8 @@ export default class DataPurge extends ChangeCommand {
     // Only a hold needs a client port.
     const live = request.hold ? await member.live.live() : await member.live.live().catch(nullOnFailure)
     const dialog = this.podDialog(flags)
-    const result = await changeOnPods('data purge', { ...request, live: live ?? undefined }, dialog, (use) =>
-      planMemberPurge(request, options).then(setExitCodeIfBlocked).then(use),
+    const result = await changeOnPods('data purge', { ...request, live: live ?? undefined }, dialog, () =>
+      planMemberPurge(request, options).then(setExitCodeIfBlocked),
     )
     this.noteOtherMembers(typedFlags, flags)
     return result

@@ -63,7 +63,7 @@ export default class DataRepair extends ChangeCommand {
 
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
     const dialog = this.podDialog(flags)
-    return changeOnPods('data repair', subject.member, dialog, (use) => chooseRepair(request).then(use))
+    return changeOnPods('data repair', subject.member, dialog, () => chooseRepair(request))
   }
 
   private async subjectOf(path: string | undefined, flags: RepairFlags): Promise<RepairRequest['subject']> {

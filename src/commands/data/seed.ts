@@ -37,7 +37,7 @@ export default class DataSeed extends ChangeCommand {
       const job = seedJob({ server: zookeeper, juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss })
       const request = { ...member, ...this.context }
       const dialog = this.podDialog(flags)
-      return changeOnPods(job.kind, request, dialog, (use) => planOnMember(job, request).then(use))
+      return changeOnPods(job.kind, request, dialog, () => planOnMember(job, request))
     }
     const source = await openInput({ ...this.input(flags), directory: args.directory }, 'server')
     const change = await planSeed({ location: source, acceptLoss, zookeeper, ...this.input(flags) })

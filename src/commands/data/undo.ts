@@ -49,7 +49,7 @@ export default class DataUndo extends ChangeCommand {
       const { planEnsembleUndo } = await import('../../operations/install/undo.ts')
       const { changeOnPods } = await import('../../operations/member/on-pods.ts')
       const request = { live: await this.target(flags), waitMs: flags.wait, ...context }
-      return changeOnPods('data undo', request, dialog, (use) => planEnsembleUndo(undoInput.args, request).then(use))
+      return changeOnPods('data undo', request, dialog, () => planEnsembleUndo(undoInput.args, request))
     }
 
     const member = memberFilesRequest(flags, [flags.config], this.targets, { wait: MEMBER_CHANGE.wait })
@@ -63,7 +63,7 @@ export default class DataUndo extends ChangeCommand {
     if (flags.list) return this.showListing(await listMemberUndo({ ...member, ...context }))
     const request = { ...member, live: await member.live.live(), ...context }
     const job = undoJob(undoInput.args)
-    return changeOnPods('data undo', request, dialog, (use) => planOnMember(job, request).then(use))
+    return changeOnPods('data undo', request, dialog, () => planOnMember(job, request))
   }
 
   private showListing(listing: UndoListing): UndoListing {

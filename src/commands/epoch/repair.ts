@@ -43,7 +43,7 @@ export default class EpochRepair extends ChangeCommand {
       const job = epochJob({ juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss: flags['accept-loss'] })
       const request = { ...member, ...this.context }
       const dialog = this.podDialog(flags)
-      return changeOnPods(job.kind, request, dialog, (use) => planOnMember(job, request).then(use))
+      return changeOnPods(job.kind, request, dialog, () => planOnMember(job, request))
     }
     const servers = { ...multiInputOf(argv, flags, this.targets), members: undefined }
     const change = await planEpochRepair({ ...servers, acceptLoss: flags['accept-loss'], ...this.context })

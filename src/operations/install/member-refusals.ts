@@ -26,7 +26,7 @@ export function onlyCopyRefusal(sites: readonly MemberSite[], membership: Member
   for (const member of evidence) {
     const verdict = judgeStop(member, evidence, membership)
     if (verdict.answer === 'no' && verdict.isOnlyCopy) {
-      return unsavedRefusal(`server ${member.id}`, verdict, ` --member ${member.id}`)
+      return unsavedRefusal(member.id, verdict)
     }
   }
   return null

@@ -96,7 +96,8 @@ export function replanRefusal(planned: RehearsedJob, replanned: RehearsedJob): R
   if (replanned.typed != null && replanned.typed !== planned.typed) {
     return refusal('loss', `${what}, and ${replanned.typed} would now be lost`)
   }
-  if (replanned.refused !== null) return replanned.refused
+  const refused = replanned.refused ?? replanned.consent
+  if (refused !== null) return refused
   const isSame =
     replanned.plan.base.remedy === planned.plan.base.remedy &&
     replanned.plan.loses.uncounted === planned.plan.loses.uncounted

@@ -1,5 +1,6 @@
 /* Decides whether a change to a member stops and starts its server, and what is left for the operator. Pure. */
 import { hasEdits } from '../../change/member/edits.ts'
+import { repairOf } from '../../change/member/gates.ts'
 import { downtimeNotes, type RollMember, type RollView } from '../../change/restart/view.ts'
 import type { MemberAction, Service, Supervisor } from '../../hosts/supervisor/model.ts'
 import type { PodHold } from '../../net/platform/pod-set.ts'
@@ -23,8 +24,6 @@ export interface Situation extends RehearsedJob {
   readonly service: Service | undefined
   /** False with --no-start. */
   readonly starts: boolean
-  /** The flags that select the member, each after a space. */
-  readonly flags: string
 }
 
 /** What happens to the server around the change of its files. */
@@ -35,7 +34,7 @@ export interface Course {
   readonly notes: readonly string[]
 }
 
-/** A plan that waits for consent has steps, but has not been applied to the copy. */
+/** A refused plan may have steps, although it has not been applied to the copy. */
 export const changesFiles = ({ edits, plan }: RehearsedJob): boolean => hasEdits(edits) || plan.steps.length > 0
 
 export const isRunning = ({ member, edits }: Situation): boolean =>
@@ -57,6 +56,10 @@ function shouldServe(situation: Situation): boolean {
 /** Whether the change leads to a start, be it by zkops or by the release of a pod. */
 export const needsStart = (situation: Situation): boolean =>
   shouldServe(situation) && (changesFiles(situation) || !isRunning(situation))
+
+/** Whether the refusal of the job prints a command that removes an obstacle, after which a supervisor starts the server. */
+export const leadsToStart = ({ refused, member, after }: Situation): boolean =>
+  refused?.code === 'refused.other-command' && !member.ready && after !== undefined
 
 /** Without --hold, the release of a pod is left to the operator. */
 export const awaitsRelease = (situation: Situation): boolean =>
@@ -81,23 +84,26 @@ export function courseOf(situation: Situation): Course {
   }
 }
 
-export function releaseText({ member, flags }: Situation): string {
-  return `the files of ${member.name} are ready, and its pod is held. To release and verify it, run: zkops data repair${flags} --hold`
+export function releaseText({ member }: Situation): string {
+  return `the files of ${member.name} are ready, and its pod is held. To release and verify it, run: ${repairOf(member.id)} --hold`
 }
 
 /** The checks of a member that the change leaves stopped. An undo is complete although it restores the damage. */
 export function stoppedChecks(situation: Situation): readonly Check[] {
-  const { kind, member, pod, service, starts, startsAfter, after, flags } = situation
-  const isUndo = kind === 'data undo'
-  const checks = isUndo
-    ? [{ check: 'contents', ok: true, detail: 'the SHA-256 checksums match the originals' }]
-    : (after?.checks ?? [])
+  const checks =
+    situation.kind === 'data undo'
+      ? [{ check: 'contents', ok: true, detail: 'the SHA-256 checksums match the originals' }]
+      : (situation.after?.checks ?? [])
+  return [...checks, leftStoppedCheck(situation)]
+}
+
+/** Says why the member does not serve, or how to start it. */
+export function leftStoppedCheck(situation: Situation): Check {
+  const { member, pod, service, starts, startsAfter } = situation
   const stoppedText = `${member.name} was left stopped`
-  if (!startsAfter) {
-    return [...checks, { check: SERVES, ok: null, detail: `${stoppedText}, because its files have a fault` }]
-  }
-  if (pod !== undefined) return [...checks, { check: SERVES, ok: null, detail: releaseText(situation) }]
-  const next = service === undefined ? '' : `; to start and verify it, run: zkops data repair${flags}`
+  if (!startsAfter) return { check: SERVES, ok: null, detail: `${stoppedText}, because its files have a fault` }
+  if (pod !== undefined) return { check: SERVES, ok: null, detail: releaseText(situation) }
+  const next = service === undefined ? '' : `; to start and verify it, run: ${repairOf(member.id)}`
   // With --no-start, a stopped member is not a failure.
-  return [...checks, { check: SERVES, ok: starts ? false : null, detail: stoppedText + next }]
+  return { check: SERVES, ok: starts ? false : null, detail: stoppedText + next }
 }

@@ -1,54 +1,37 @@
-/*
- * Drafts and checks a change to a member, without touching the member. The rehearsal applies the job to a local copy
- * of its files. The situation adds what controls the server, and the course says whether it is stopped, started and
- * verified.
- */
+/* Adds what controls the server to a rehearsed change, and decides whether it is stopped, started and verified. */
 
-import { interruptedJobNotes } from '../../change/install/interrupted.ts'
-import { othersServe } from '../../change/member/gates.ts'
 import { podService } from '../../change/pods/supervisor.ts'
 import { actionMember } from '../../change/restart/view.ts'
-import type { Election } from '../../ensemble/election.ts'
 import { serviceOf } from '../../hosts/supervisor/model.ts'
-import { requireReachableAfterStop } from '../../hosts/survey/container.ts'
 import { podHold } from '../../net/platform/pod-set.ts'
-import { changesFiles, courseOf, needsStart } from './course.ts'
-import type { MemberDraft } from './execution.ts'
-import { checkGates, type Gates, podWorkOf } from './gates.ts'
-import { knownVersions, withPeerUser } from './observe.ts'
+import { type Course, changesFiles, courseOf, type Situation } from './course.ts'
 import type { MemberEnv } from './refusals.ts'
-import { type MemberJob, type MemberRequest, type OpenedMember, type RehearsedJob, rehearse } from './rehearse.ts'
-import { needsElection, observeElection } from './start.ts'
+import type { MemberJob, MemberRequest, RehearsedJob } from './rehearse.ts'
 
-export async function draftChange(
-  job: MemberJob,
-  request: MemberRequest,
-  copy: OpenedMember,
-  env: MemberEnv,
-): Promise<MemberDraft> {
-  const versions = await knownVersions(copy, env)
-  const circumstances = {
-    target: env.found.target,
-    responds: env.member.answer !== null,
-    othersServe: othersServe(env.observer.first, request.id),
-    versions,
-  }
-  const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, circumstances)
-  const rehearsedMs = Date.now()
-
-  const { situation, movesPod } = await observeSituation(job.kind, rehearsal, request, env)
-  const course = courseOf(situation)
-  return { job, request, env, copy, now: circumstances, rehearsal, rehearsedMs, situation, course, movesPod }
+/** A change that has been rehearsed on a copy of the member's files, but not yet checked. */
+export interface MemberDraft {
+  readonly job: MemberJob
+  readonly request: MemberRequest
+  readonly env: MemberEnv
+  readonly situation: Situation
+  readonly course: Course
+  readonly rehearsedMs: number
+  /** zkops holds and releases the member's pod. */
+  readonly movesPod: boolean
 }
 
-/** Determines what stops and starts the server: a service of its host, or the hold of its pod. */
-async function observeSituation(
-  kind: string,
+export const podWorkOf = (env: MemberEnv) => ({ ...env, target: env.found.target })
+
+/** The server is stopped and started by a service of its host, or by the hold of its pod. */
+export async function draftChange(
+  job: MemberJob,
   rehearsal: RehearsedJob,
-  { id, hold, starts, signal }: MemberRequest,
+  request: MemberRequest,
   env: MemberEnv,
-): Promise<Pick<MemberDraft, 'situation' | 'movesPod'>> {
-  const { member, observer, flags } = env
+): Promise<MemberDraft> {
+  const rehearsedMs = Date.now()
+  const { id, hold, starts, signal } = request
+  const { member, observer } = env
   const { executor, dataDir, dataLogDir } = rehearsal.copy.host
   const pod = await podHold({ ...executor, dataDir, dataLogDir }, signal)
   const supervisor = env.actions.supervisor(actionMember(member))
@@ -57,33 +40,15 @@ async function observeSituation(
   const movesPod = pod !== undefined && (hold === true || needsHold)
   const hostService = pod === undefined ? serviceOf(supervisor) : undefined
   const service = movesPod ? podService(id, podWorkOf(env)) : hostService
-  const situation = { ...rehearsal, kind, view: observer.first, member, pod, supervisor, service, starts, flags }
-  return { situation, movesPod }
-}
-
-export interface DraftChecks {
-  readonly gates: Gates
-  /** The election that the member will join. Undefined if there is a leader, a refusal, or the member stays stopped. */
-  readonly election: Election | undefined
-  /** The notes about interrupted jobs on the ensemble. */
-  readonly interruptionNotes: readonly string[]
-}
-
-/** Throws if the change is allowed, but the member's files could not be reached once it is stopped. */
-export async function checkDraft(draft: MemberDraft): Promise<DraftChecks> {
-  const { request, env, copy, course } = draft
-  const gates = await checkGates(draft)
-  const isAllowed = gates.refused === null
-  const election = isAllowed ? await upcomingElection(draft) : undefined
-  if (isAllowed && course.stop !== undefined) {
-    await requireReachableAfterStop(copy.host.executor, copy.survey, request.signal)
+  const situation = {
+    ...rehearsal,
+    kind: job.kind,
+    view: observer.first,
+    member,
+    pod,
+    supervisor,
+    service,
+    starts,
   }
-  const interruptionNotes = env.member.ready ? [] : await interruptedJobNotes(env.found.target)
-  return { gates, election, interruptionNotes }
-}
-
-async function upcomingElection({ env, rehearsal, situation, course }: MemberDraft): Promise<Election | undefined> {
-  const willRun = course.verifies || needsStart(situation)
-  if (!willRun || !needsElection(situation.view)) return undefined
-  return observeElection(situation.view, rehearsal, env)
+  return { job, request, env, situation, course: courseOf(situation), rehearsedMs, movesPod }
 }

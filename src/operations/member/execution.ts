@@ -14,39 +14,17 @@ import { leaderCheck, OLDER_DATA } from '../../ensemble/start-order-report.ts'
 import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { rethrowIfUnexpected } from '../../support/errors.ts'
 import { openCopy } from './copy.ts'
-import { type Course, SERVES, type Situation, stoppedChecks } from './course.ts'
+import { leftStoppedCheck, SERVES, stoppedChecks } from './course.ts'
 import { replanRefusal } from './course-refusals.ts'
+import type { MemberDraft } from './draft.ts'
 import { memberSteps } from './plan.ts'
-import { type MemberEnv, memberStopRefusal } from './refusals.ts'
-import {
-  type Circumstances,
-  type MemberJob,
-  type MemberRequest,
-  type OpenedMember,
-  type RehearsedJob,
-  rehearse,
-} from './rehearse.ts'
+import { memberStopRefusal } from './refusals.ts'
+import { type RehearsedJob, rehearse } from './rehearse.ts'
 import { electionOutlook, joinOutlook, needsElection, observeElection } from './start.ts'
 import { verifyMember } from './verify.ts'
 
 /** After a confirmation that took longer, the other members are checked again for the discarded writes. */
 const PROOF_LIFETIME_MS = 60_000
-
-/** A change that has been rehearsed on a copy of the member's files. */
-export interface MemberDraft {
-  readonly job: MemberJob
-  readonly request: MemberRequest
-  readonly env: MemberEnv
-  readonly copy: OpenedMember
-  /** The state of the ensemble at the rehearsal. */
-  readonly now: Circumstances
-  readonly rehearsal: RehearsedJob
-  readonly rehearsedMs: number
-  readonly situation: Situation
-  readonly course: Course
-  /** zkops holds and releases the member's pod. */
-  readonly movesPod: boolean
-}
 
 export class MemberExecution {
   readonly work: Omit<MemberWork<RehearsedJob>, 'plan'>
@@ -59,18 +37,18 @@ export class MemberExecution {
   private started: { readonly rehearsed: RehearsedJob; readonly baseline: Baseline } | undefined
 
   constructor(draft: MemberDraft, election: Election | undefined) {
-    const { env, rehearsal, course } = draft
-    const { member, service } = draft.situation
+    const { env, situation, course } = draft
+    const { member, service } = situation
     this.draft = draft
     this.election = election
     this.work = {
       ...env,
       service,
-      rehearsal,
-      steps: memberSteps(member, rehearsal, course),
+      rehearsal: situation,
+      steps: memberSteps(member, situation, course),
       bootMs: env.waitMs,
       outage: false,
-      stopRefusal: (view) => memberStopRefusal(view, rehearsal, env),
+      stopRefusal: (view) => memberStopRefusal(view, situation, env),
       startRefusal: (view, rehearsed) => this.startRefusal(view, rehearsed),
       replan: (fingerprint) => this.replan(fingerprint),
       verify: (rehearsed, running) => this.verify(rehearsed, running),
@@ -78,12 +56,12 @@ export class MemberExecution {
   }
 
   async apply(plan: Plan): Promise<Applied> {
-    const { env, request } = this.draft
+    const { request } = this.draft
     const applied = await applyToMember({ ...this.work, plan })
     // A server that has started has written to its files, so the change can no longer be undone.
     if (applied.journal === null || this.started !== undefined) return { ...applied, undo: null }
     const holdFlag = request.hold ? ' --hold' : ''
-    return { ...applied, undo: `zkops data undo ${basename(applied.journal)}${env.flags}${holdFlag}` }
+    return { ...applied, undo: `zkops data undo ${basename(applied.journal)} --member ${request.id}${holdFlag}` }
   }
 
   /** Verifies the member after its change, once the starts of others have completed the quorum. */
@@ -122,9 +100,10 @@ export class MemberExecution {
 
   /** Rehearses the change again on the files of the stopped server, unless the first rehearsal still applies. */
   private async replan(fingerprint: string): Promise<RehearsedJob> {
-    const { job, request, env, copy, now: circumstances, rehearsal, rehearsedMs } = this.draft
+    const { job, request, env, situation: rehearsal, rehearsedMs } = this.draft
+    const { copy, member } = rehearsal
     // A server that was running may have written since the rehearsal, and a job with `beforePut` needs a new copy.
-    const areFilesUnchanged = !job.beforePut && !circumstances.responds && fingerprint === copy.files.fingerprint
+    const areFilesUnchanged = !job.beforePut && member.answer === null && fingerprint === copy.files.fingerprint
     // `typed` is the text that the user types to accept a loss, so it is set only if there is one.
     const discardsData = rehearsal.reliesOnOthers || rehearsal.typed != null
     const hasStaleProof = discardsData && Date.now() - rehearsedMs > PROOF_LIFETIME_MS
@@ -138,7 +117,8 @@ export class MemberExecution {
 
     const stoppedCopy = await openCopy(request, copy.location.remote)
     this.savedTree = await job.beforePut?.(stoppedCopy)
-    const secondRehearsal = await rehearse(job, stoppedCopy, request, { ...circumstances, responds: false })
+    const stoppedEnv = { ...env, member: { ...member, answer: null } }
+    const secondRehearsal = await rehearse(job, stoppedCopy, request, stoppedEnv)
     throwIfRefused(replanRefusal(rehearsal, secondRehearsal) ?? editRefusal(secondRehearsal.edits))
     return secondRehearsal
   }
@@ -150,8 +130,11 @@ export class MemberExecution {
   ): Promise<readonly Check[]> {
     const { request, env, situation } = this.draft
     this.started = running === undefined ? undefined : { rehearsed, baseline: running.baseline }
-    if (this.savedTree !== undefined) return [{ check: 'the tree is saved', ok: true, detail: this.savedTree }]
-    if (running === undefined) return stoppedChecks({ ...situation, ...rehearsed })
+    const outcome = { ...situation, ...rehearsed }
+    if (this.savedTree !== undefined) {
+      return [{ check: 'the tree is saved', ok: true, detail: this.savedTree }, leftStoppedCheck(outcome)]
+    }
+    if (running === undefined) return stoppedChecks(outcome)
     return [
       ...rehearsed.after!.checks,
       ...(await verifyMember(request.id, rehearsed, running, env)),

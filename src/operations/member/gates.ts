@@ -6,18 +6,18 @@ import { holdRefusal } from '../../change/pods/checks.ts'
 import { podOutlook } from '../../change/pods/supervisor.ts'
 import { nextCommandFor } from '../../change/restart/member-survey.ts'
 import { startRefusal } from '../../change/restart/start-refusal.ts'
+import type { Election } from '../../ensemble/election.ts'
 import { type Answer, firstRefusal, warningsOf } from '../../ensemble/preflight/answer.ts'
 import { judgeNextFlags } from '../../ensemble/preflight/launcher.ts'
+import { requireReachableAfterStop } from '../../hosts/survey/container.ts'
 import { isUnknownStart, nextStartOf } from '../../hosts/survey/next-start.ts'
 import type { Refusal } from '../../support/change.ts'
-import { changesFiles } from './course.ts'
+import { asksForConsent } from './consent.ts'
+import { changesFiles, leadsToStart, needsStart } from './course.ts'
 import { courseRefusal } from './course-refusals.ts'
-import type { MemberDraft } from './execution.ts'
-import { idleRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
-import type { MemberRequest } from './rehearse.ts'
-import { joinOutlook, NO_START, type StartOutlook } from './start.ts'
-
-export const podWorkOf = (env: MemberEnv) => ({ ...env, target: env.found.target })
+import { type MemberDraft, podWorkOf } from './draft.ts'
+import { idleRefusal, memberStopRefusal } from './refusals.ts'
+import { joinOutlook, NO_START, needsElection, observeElection, type StartOutlook } from './start.ts'
 
 /** The result of the checks that do not depend on which members start first. */
 export interface Gates {
@@ -26,7 +26,10 @@ export interface Gates {
   readonly outlooks: readonly Pick<StartOutlook, 'loss' | 'notes'>[]
 }
 
-/** Checks the safety of the change, the JVM flags, the hold of a pod, and the join. A refusal skips the rest. */
+/**
+ * Checks the safety of the change, the JVM flags, the hold of a pod, and the join. A refusal skips the rest. Throws if
+ * the member's files could not be reached once it is stopped.
+ */
 export async function checkGates(draft: MemberDraft): Promise<Gates> {
   const safetyObjection = await safetyRefusal(draft)
   if (safetyObjection !== null) return { refused: safetyObjection, outlooks: [] }
@@ -38,11 +41,16 @@ export async function checkGates(draft: MemberDraft): Promise<Gates> {
   if (hold.refused !== null) return hold
 
   const join = await checkJoin(draft)
+  if (join.refused === null && draft.course.stop !== undefined) {
+    const { host, survey } = draft.situation.copy
+    await requireReachableAfterStop(host.executor, survey, draft.request.signal)
+  }
   return { refused: join.refused, outlooks: [...flags.outlooks, ...hold.outlooks, join] }
 }
 
 /** A running server that is stopped and started must keep its JVM flags. */
-async function checkFlags({ env, copy: { survey }, course }: MemberDraft): Promise<Gates> {
+async function checkFlags({ env, situation, course }: MemberDraft): Promise<Gates> {
+  const { survey } = situation.copy
   const { member, accept } = env
   const next = nextStartOf(member.id, survey)
   if (course.start === undefined || isUnknownStart(next)) return { refused: null, outlooks: [] }
@@ -62,31 +70,28 @@ async function checkHold({ request, env, situation, course, movesPod }: MemberDr
 }
 
 /** The join is checked if this change verifies the started member, or if all others will receive its data. */
-async function checkJoin({ request, env, rehearsal, situation, course }: MemberDraft): Promise<StartOutlook> {
+async function checkJoin({ request, env, situation, course }: MemberDraft): Promise<StartOutlook> {
   const isSourceForOthers = request.id === request.keeper
-  return course.verifies || isSourceForOthers ? joinOutlook(situation.view, rehearsal, env) : NO_START
+  return course.verifies || isSourceForOthers ? joinOutlook(situation.view, situation, env) : NO_START
 }
 
-/** Checks the stop, the new files and the start, in this order, and returns the first refusal. */
-async function safetyRefusal({
-  request,
-  env,
-  copy,
-  rehearsal,
-  situation,
-  course,
-  movesPod,
-}: MemberDraft): Promise<Refusal | null> {
-  const { kind, view, member } = situation
-  const hasChanges = changesFiles(rehearsal)
-  const serverRefusal = hasChanges
-    ? await memberStopRefusal(view, rehearsal, env)
-    : await idleRefusal(kind, rehearsal, env)
-  if (serverRefusal !== null) return serverRefusal
-  if (rehearsal.refused !== null) return withUserFlags(rehearsal.refused, request)
+/** Checks the stop, the new files and the start. Consent to downtime is asked for only if all of them pass. */
+async function safetyRefusal(draft: MemberDraft): Promise<Refusal | null> {
+  const { env, situation } = draft
+  const serverRefusal = changesFiles(situation)
+    ? await memberStopRefusal(situation.view, situation, env)
+    : await idleRefusal(situation.kind, situation, env)
+  if (serverRefusal !== null && !asksForConsent(serverRefusal)) return serverRefusal
+  return (await changeRefusal(draft)) ?? serverRefusal
+}
 
-  if (hasChanges) {
-    const filesRefusal = editRefusal(rehearsal.edits) ?? (await inputRefusal(rehearsal.edits, request.signal))
+async function changeRefusal({ request, env, situation, course, movesPod }: MemberDraft): Promise<Refusal | null> {
+  const { refused, edits, view, member, copy } = situation
+  // A supervisor starts the server as soon as the advice has been followed, so the advice passes the gate of a join.
+  if (leadsToStart(situation)) return (await joinOutlook(view, situation, env)).refused ?? refused
+  if (refused !== null) return refused
+  if (changesFiles(situation)) {
+    const filesRefusal = editRefusal(edits) ?? (await inputRefusal(edits, request.signal))
     if (filesRefusal !== null) return filesRefusal
   }
 
@@ -97,12 +102,12 @@ async function safetyRefusal({
   return startsOnHost ? startRefusal(member, copy.survey, env, 'stop') : null
 }
 
-/** The refusal of a loss ends with the command that accepts it, which must keep the user's other choices. */
-function withUserFlags(refused: Refusal, { starts, hold, accept }: MemberRequest): Refusal {
-  if (refused.code !== 'refused.loss') return refused
-  let { why } = refused
-  if (!starts) why += ' --no-start'
-  if (hold) why += ' --hold'
-  for (const risk of accept) why += ` --accept ${risk}`
-  return { ...refused, why }
+/** The election that the member will join. Undefined if there is a leader, or if the member stays stopped. */
+export async function upcomingElection(
+  { env, situation, course }: MemberDraft,
+  { refused }: Gates,
+): Promise<Election | undefined> {
+  const willRun = refused === null ? course.verifies || needsStart(situation) : leadsToStart(situation)
+  if (!willRun || !needsElection(situation.view)) return undefined
+  return observeElection(situation.view, situation, env)
 }

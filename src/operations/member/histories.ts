@@ -2,7 +2,7 @@
 
 import { RESYNC_OTHERS } from '../../change/member/join-gates.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
-import { planOnMember } from './prepare.ts'
+import { planOnMember } from './phases.ts'
 import type { JobChange, MemberRequest } from './rehearse.ts'
 import { planResyncOthers } from './resync-others.ts'
 import { setAsideJob } from './set-aside.ts'

@@ -24,7 +24,7 @@ import { type CopyRequest, openCopy } from './copy.ts'
 import type { JobChange, MemberJob, OpenedMember } from './rehearse.ts'
 
 export { changeOnPods } from './on-pods.ts'
-export { planOnMember } from './prepare.ts'
+export { planOnMember } from './phases.ts'
 
 type UserOptions = Partial<RepairOptions>
 type WithLimit = UserOptions & { readonly juteMaxbuffer: number }
@@ -97,8 +97,10 @@ function prepareReplacedDisk({ host, location: { layout } }: OpenedMember, optio
 
   if (!lacksId && existsSync(layout.dataLogDir.value)) return null
   const emptyDirectory = lacksId ? host.dataDir : host.dataLogDir
-  const why = `${emptyDirectory} has no data. Check its mount. If the disk was replaced, run: ${repairCommand(options, RESYNC)}`
-  return refusal('other-command', why)
+  const next = options.othersServe
+    ? `run: ${repairCommand(options, RESYNC)}`
+    : 'repair the other members first, because a resync needs their quorum. If a majority is lost, see: zkops help recover'
+  return refusal('other-command', `${emptyDirectory} has no data. Check its mount. If the disk was replaced, ${next}`)
 }
 
 /** Adds the logs of the other members that can be read, which may have the records that this one has lost. */

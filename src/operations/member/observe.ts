@@ -1,7 +1,9 @@
 /* Observes the ensemble and opens the files of the member that a change selects. */
+
 import { existsSync } from 'node:fs'
 import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { withoutOutsiders } from '../../change/member/outsiders.ts'
+import type { RestartEnv } from '../../change/restart/commands.ts'
 import { surveyOf } from '../../change/restart/member-survey.ts'
 import { observerOf } from '../../change/restart/observer.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
@@ -45,13 +47,15 @@ export async function observeForChange(
   const { dataDir, dataLogDir } = copy.host
   await restartEnv.actions.observe([{ ...actionMember(member), dataDir, dataLogDir }], signal)
   const { keeper, readData = dataReader(live, request) } = request
-  return { copy, env: { ...restartEnv, member, keeper, readData, flags: ` --member ${id}` } }
+  const versions = await knownVersions(copy, member, restartEnv)
+  return { copy, env: { ...restartEnv, member, keeper, readData, versions } }
 }
 
 /** If no server reports a version and the inventory has none, the jars on the member's host decide. */
-export async function knownVersions(
+async function knownVersions(
   { survey }: OpenedMember,
-  { member, observer, found: { target }, signal }: MemberEnv,
+  member: RollMember,
+  { observer, found: { target }, signal }: RestartEnv,
 ): Promise<readonly string[]> {
   const access = { ...(await accessOf(target)), signal }
   // A server without a quorum reports its version only in its environment.

@@ -44,8 +44,18 @@ export interface PodDialog {
 /** Plans the change, and passes it to `use`. */
 type Planner = (use: PodDialog['change']) => Promise<Result>
 
-/** Throws what `planAndApply` throws, `usage` for --hold without a StatefulSet, `refused.*` and `stopped.*`. */
-export async function changeOnPods(
+/** Throws what `plan` throws, `usage` for --hold without a StatefulSet, `refused.*` and `stopped.*`. */
+export function changeOnPods(
+  kind: string,
+  request: PodRequest,
+  dialog: PodDialog,
+  plan: () => Promise<JobChange>,
+): Promise<Result> {
+  return changeOnPodsWithin(kind, request, dialog, async (use) => use(await plan()))
+}
+
+/** Like `changeOnPods`, for a planner whose files must stay open until its change has been applied. */
+export async function changeOnPodsWithin(
   kind: string,
   request: PodRequest,
   dialog: PodDialog,

@@ -7,18 +7,15 @@ import { nullOnFailure } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { dataReader } from '../data/data-reader.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
+import { firstToReport } from './consent.ts'
 import { repairJob } from './jobs.ts'
 import { applyParts } from './parts.ts'
+import { prepareMember } from './phases.ts'
 import { withRisks } from './plan.ts'
-import { type PreparedMember, prepareMember, type StartingMember } from './prepare.ts'
+import { changeOf, type StartingMember, startingMember } from './prepared.ts'
 import type { JobChange, MemberRequest } from './rehearse.ts'
 
 type UserOptions = Partial<RepairOptions>
-
-/** A prepared member that zkops can bring into the election by itself. */
-interface StartableMember extends PreparedMember {
-  readonly starting: StartingMember
-}
 
 /** One member's share of the repair. */
 interface RepairPart {
@@ -28,44 +25,37 @@ interface RepairPart {
   readonly isSelected: boolean
 }
 
-const startsAutomatically = (member: PreparedMember | null): member is StartableMember =>
-  member?.starting?.isAutomatic === true
-
 /**
  * Plans the repair of the selected member. If zkops starts it and it would find no quorum, the plan also covers enough
  * stopped voters to form one. Each of these members is one part of the change. Throws like `planOnMember`.
  */
 export async function planMemberRepair(userOptions: UserOptions, request: MemberRequest): Promise<JobChange> {
   const requestWithReader = { ...request, readData: dataReader(request.live, request) }
-  const selectedMember = await prepareMember(repairJob(userOptions), requestWithReader)
-  if (!startsAutomatically(selectedMember)) return selectedMember.change([])
-  const { needed: extraVoters, notes } = await neededMembers(selectedMember.starting, userOptions, requestWithReader)
+  const prepared = await prepareMember(repairJob(userOptions), requestWithReader)
+  const selectedMember = startingMember(prepared)
+  if (selectedMember === undefined) return changeOf(prepared, [])
+  const { needed: extraVoters, notes } = await neededMembers(selectedMember, userOptions, requestWithReader)
   if (extraVoters.length === 0) {
-    const change = selectedMember.change([])
+    const change = changeOf(prepared, [])
     return { ...change, plan: withNotes(change.plan, notes) }
   }
 
   const parts = partsInStartOrder(selectedMember, extraVoters)
   const plan = withNotes(combinedPlan(parts, extraVoters), notes)
   const findings = parts.flatMap(memberFindings)
-  const refused = parts.find(({ change }) => change.refused !== null)?.change.refused ?? null
+  const refused = firstToReport(parts.map(({ change }) => change.refused))
   if (refused !== null) return refusedPreview(plan, refused, findings)
   return { plan, refused, findings, typed: selectedChange(parts).typed, apply: () => applyInOrder(parts) }
 }
 
 /** Each part is planned for the case that the members before it have started. */
-function partsInStartOrder(selected: StartableMember, extraVoters: readonly StartableMember[]): readonly RepairPart[] {
-  const ordered = [selected, ...extraVoters].sort((a, b) => startOrder(a.starting, b.starting))
-  const parts: RepairPart[] = []
-  for (const prepared of ordered) {
-    const earlierMembers = parts.map(({ member }) => member)
-    parts.push({
-      member: prepared.starting,
-      change: prepared.change(earlierMembers),
-      isSelected: prepared === selected,
-    })
-  }
-  return parts
+function partsInStartOrder(selected: StartingMember, extraVoters: readonly StartingMember[]): readonly RepairPart[] {
+  const ordered = [selected, ...extraVoters].sort(startOrder)
+  return ordered.map((member, i) => ({
+    member,
+    change: changeOf(member, ordered.slice(0, i)),
+    isSelected: member === selected,
+  }))
 }
 
 const selectedChange = (parts: readonly RepairPart[]): JobChange => parts.find(({ isSelected }) => isSelected)!.change
@@ -78,7 +68,7 @@ function startOrder(a: StartingMember, b: StartingMember): number {
 
 interface NeededMembers {
   /** The stopped voters that complete a quorum without a loss of their own. Empty if none is needed, or too few can start. */
-  readonly needed: readonly StartableMember[]
+  readonly needed: readonly StartingMember[]
   /** Why voters were left out. */
   readonly notes: readonly string[]
 }
@@ -94,18 +84,19 @@ async function neededMembers(
     .sort((a, b) => latestFirst(lastZxidOf(a), lastZxidOf(b)))
   // The remedy, the consent and the other choices of the user apply only to the member that was named.
   const job = repairJob({ server })
-  const extraVoters: StartableMember[] = []
+  const extraVoters: StartingMember[] = []
   const notes: string[] = []
   for (const { id } of candidates) {
     if (canElect(election)) break
-    const voter = await prepareMember(job, { ...request, id }).catch(nullOnFailure)
-    if (!startsAutomatically(voter) || !voter.starting.needsStart) {
-      const why = voter?.change([]).refused?.why
+    const prepared = await prepareMember(job, { ...request, id }).catch(nullOnFailure)
+    const voter = prepared && startingMember(prepared)
+    if (!voter?.needsStart || voter.draft.situation.consent !== null) {
+      const why = prepared === null ? undefined : changeOf(prepared, []).refused?.why
       notes.push(`server ${id} needs a repair of its own${why === undefined ? '' : `: ${why}`}`)
       continue
     }
     extraVoters.push(voter)
-    election = withStarted(election, [voter.starting])
+    election = withStarted(election, [voter])
   }
   return { needed: canElect(election) ? extraVoters : [], notes }
 }
@@ -120,12 +111,14 @@ function memberFindings({ member, change, isSelected }: RepairPart): readonly Fi
 
 /** The steps of a part before its verification, which has to wait for the quorum. */
 const changingSteps = ({ member }: RepairPart): readonly MemberStep[] =>
-  member.steps.filter(({ kind }) => kind !== 'verify')
+  member.execution.work.steps.filter(({ kind }) => kind !== 'verify')
 
-function combinedPlan(parts: readonly RepairPart[], extraVoters: readonly StartableMember[]): Plan {
+function combinedPlan(parts: readonly RepairPart[], extraVoters: readonly StartingMember[]): Plan {
   const selectedPlan = selectedChange(parts).plan
   const plans = parts.map(({ change }) => change.plan)
-  const verifications = parts.flatMap(({ member }) => member.steps.filter(({ kind }) => kind === 'verify'))
+  const verifications = parts.flatMap(({ member }) =>
+    member.execution.work.steps.filter(({ kind }) => kind === 'verify'),
+  )
   const steps = shownSteps([...parts.flatMap(changingSteps), ...verifications])
   const loses = withRisks(
     selectedPlan.loses,
@@ -134,7 +127,7 @@ function combinedPlan(parts: readonly RepairPart[], extraVoters: readonly Starta
   // A member that is only started has nothing to undo, so the undo comes from the first one that is also stopped.
   const replacesFiles = (part: RepairPart): boolean => changingSteps(part).some(({ kind }) => kind === 'stop')
   const { undo } = parts.find(replacesFiles)?.change.plan ?? selectedPlan
-  const names = extraVoters.map(({ starting }) => `server ${starting.id}`).join(' and ')
+  const names = extraVoters.map(({ id }) => `server ${id}`).join(' and ')
   const notes = [`a quorum also needs ${names}. The member with the latest data starts first`]
   return withNotes(makePlan({ ...selectedPlan, steps, loses, undo }), [
     ...new Set([...notes, ...plans.flatMap((plan) => plan.notes ?? [])]),
@@ -151,7 +144,7 @@ async function applyInOrder(parts: readonly RepairPart[]): Promise<Applied> {
 
   // The last member completed the quorum, and was verified by its own change.
   const earlierChecks: Check[] = []
-  for (const { member } of parts.slice(0, -1)) earlierChecks.push(...(await member.verifyLater()))
+  for (const { member } of parts.slice(0, -1)) earlierChecks.push(...(await member.execution.verifyLater()))
   return {
     ...applied,
     journal,

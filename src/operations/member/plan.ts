@@ -56,7 +56,7 @@ export function withRisks(loss: Loss, risks: readonly (string | undefined)[]): L
 function undoText({ steps, undo }: Plan, { swap }: RehearsedJob['edits']): string {
   if (steps.length === 0) return `${NOTHING_TO_UNDO}: no file is replaced`
   if (swap?.kind === 'undo') return undo
-  return 'The original files are kept in zkops-undo on the member. zkops data undo restores them until the server writes again.'
+  return 'The original files are kept in zkops-undo on the member. "data undo" restores them until the server writes again.'
 }
 
 export function memberPlan(

@@ -19,15 +19,17 @@ import { startProblem } from './course.ts'
 import type { RehearsedJob } from './rehearse.ts'
 import { sameDataCheck } from './verify.ts'
 
+const SURVEY_RETRIES = 3
+
 export interface MemberEnv extends RestartEnv {
   /** The member when the change was planned. */
   readonly member: RollMember
-  /** The flags that select it, each after a space. */
-  readonly flags: string
   readonly progress: Progress
   /** The id of the member whose data all others receive. Set only in a change that resyncs them all from it. */
   readonly keeper?: number | undefined
   readonly readData: DataReader
+  /** The member's version, or those of its peers if that is unknown. */
+  readonly versions: readonly string[]
 }
 
 /** The server list of the member's next start. Null if it has none, and undefined if it cannot be read. */
@@ -75,26 +77,39 @@ async function filesVerdict(
   return judgeStop(evidence, await Promise.all(peerSurveys), view.membership)
 }
 
+/**
+ * Time has passed since the files were listed, so the host of a running server is surveyed again. In a crash loop, the
+ * process may exit during a survey, which then shows no state and is repeated.
+ */
+async function surveyAgain(member: RollMember, earlier: Survey, failsToLoad: boolean, env: MemberEnv): Promise<Survey> {
+  const renewed = async (survey: Survey): Promise<Survey> => {
+    const fresh = await surveyOf(member, env)
+    return fresh === undefined || fresh.failure !== undefined ? survey : fresh
+  }
+  const isRunning = member.answer !== null || earlier.process !== undefined
+  let survey = isRunning ? await renewed(earlier) : earlier
+  const mayCrash = failsToLoad && member.answer === null
+  for (let n = 0; mayCrash && survey.state === 'unknown' && n < SURVEY_RETRIES; n++) survey = await renewed(survey)
+  return survey
+}
+
 export async function memberStopRefusal(
   view: RollView,
   rehearsed: RehearsedJob,
   env: MemberEnv,
 ): Promise<Refusal | null> {
   const member = view.members.find(({ id }) => id === env.member.id) ?? env.member
-  // Time has passed since the files were listed, so the host of a running server is surveyed again.
-  const { survey: earlierSurvey } = rehearsed.edits
-  const isRunning = member.answer !== null || earlierSurvey.process !== undefined
-  const freshSurvey = isRunning ? await surveyOf(member, env) : undefined
-  const survey = freshSurvey === undefined || freshSurvey.failure !== undefined ? earlierSurvey : freshSurvey
+  const failsToLoad = rehearsed.before?.outcome === 'refuses'
+  const survey = await surveyAgain(member, rehearsed.edits.survey, failsToLoad, env)
   const stopVerdict = await filesVerdict(view, survey, rehearsed, env)
 
   // A resync from a keeper has its own gate in place of the quorum checks below.
   if (env.keeper !== undefined) {
-    const unfitKeeper = env.keeper === member.id ? keeperRefusal(member, rehearsed, env.flags) : null
-    return unfitKeeper ?? unsavedRefusal(member.name, stopVerdict, env.flags)
+    const unfitKeeper = env.keeper === member.id ? keeperRefusal(member, rehearsed) : null
+    return unfitKeeper ?? unsavedRefusal(member.id, stopVerdict)
   }
 
-  const remedyRefusal = rehearsed.plan.base.remedy === SET_ASIDE ? setAsideRefusal(view, member, env.flags) : null
+  const remedyRefusal = rehearsed.plan.base.remedy === SET_ASIDE ? setAsideRefusal(view, member) : null
   if (remedyRefusal !== null) return remedyRefusal
   return stopRefusal(view, {
     ...env,
@@ -102,15 +117,16 @@ export async function memberStopRefusal(
     survey,
     files: stopVerdict,
     isPortOpen: (await isPortOpen(member, env)) === true,
+    failsToLoad,
     isInCrashLoop: member.answer === null && (await isInCrashLoop(rehearsed, env.signal)),
   })
 }
 
 /** The keeper must be out of service, and able to start on the files that the others will receive. */
-function keeperRefusal(keeper: RollMember, rehearsed: RehearsedJob, flags: string): Refusal | null {
+function keeperRefusal(keeper: RollMember, rehearsed: RehearsedJob): Refusal | null {
   if (keeper.ready) return refusal('no-help', `${keeper.name} serves, so resync the others one at a time`)
   if (rehearsed.startsAfter) return null
-  const why = `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor${flags}`
+  const why = `would not start cleanly on its files: ${startProblem(rehearsed)}. Run: zkops data doctor`
   return refusal('no-help', `${keeper.name} ${why}`)
 }
 
@@ -123,14 +139,10 @@ async function isInCrashLoop({ before, startsBefore, edits }: RehearsedJob, sign
 
 /** A repair that finds nothing in the files succeeds only if the member's memory agrees with them and with the others. */
 export async function idleRefusal(kind: string, rehearsed: RehearsedJob, env: MemberEnv): Promise<Refusal | null> {
-  const { member, observer, flags } = env
+  const { member, observer } = env
   if (!member.ready) return null
   const view = observer.first
-  const memoryRefusal = unsavedRefusal(
-    member.name,
-    await filesVerdict(view, rehearsed.edits.survey, rehearsed, env),
-    flags,
-  )
+  const memoryRefusal = unsavedRefusal(member.id, await filesVerdict(view, rehearsed.edits.survey, rehearsed, env))
   if (memoryRefusal !== null) return memoryRefusal
 
   const hasPeers = view.members.some(({ id, ready }) => ready && id !== member.id)

@@ -5,18 +5,20 @@ import { join } from 'node:path'
 import { listBundles } from '../../change/files/read-bundles.ts'
 import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
 import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
+import { othersServe } from '../../change/member/gates.ts'
 import { readMemberFiles } from '../../datadir/member-files.ts'
 import { reportedReleaseLine } from '../../datadir/resolve/releases.ts'
 import { resolveServer } from '../../datadir/resolve/server.ts'
-import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
+import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberLocation } from '../../input/member/open.ts'
-import { type Change, emptyPlan, idleChange } from '../../support/change.ts'
+import { type Change, emptyPlan, idleChange, type Refusal } from '../../support/change.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import type { DataReader } from '../data/data-reader.ts'
 import { copyOptions } from '../data/doctor/member.ts'
 import { hasQuarantinedLogs, unfinishedBundles } from '../data/doctor/unfinished.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 import { fetchDataFiles } from './copy.ts'
+import type { MemberEnv } from './refusals.ts'
 import { type Outlook, StartSimulator, startsCleanly } from './start-simulator.ts'
 
 export interface MemberRequest extends TaskContext {
@@ -61,6 +63,8 @@ export interface MemberJob {
 export interface RehearsedJob extends Rehearsal, Omit<JobChange, 'apply'> {
   /** The copy, with the change applied. */
   readonly copy: OpenedMember
+  /** The request for consent to a loss. The change was rehearsed as if that had been given, so it is asked for last. */
+  readonly consent: Refusal | null
   /** The plan relies on the other members for writes that the new files lack. */
   readonly reliesOnOthers: boolean
   /** The member has been emptied, so it may start only while the others serve. */
@@ -77,19 +81,11 @@ export interface RehearsedJob extends Rehearsal, Omit<JobChange, 'apply'> {
   readonly after: Outlook | undefined
 }
 
-export interface Circumstances {
-  readonly target: Target
-  readonly responds: boolean
-  readonly othersServe: boolean
-  /** The member's version, or those of its peers if that is unknown. */
-  readonly versions: readonly string[]
-}
-
 async function resolveRepairOptions(
   job: MemberJob,
   location: MemberLocation,
-  { live, signal, progress }: MemberRequest,
-  circumstances: Circumstances,
+  { id, live, signal, progress }: MemberRequest,
+  { observer, versions }: MemberEnv,
 ): Promise<RepairOptions> {
   const { releases } = await resolveServer(location.layout, { ...job.options, signal })
   return {
@@ -97,11 +93,13 @@ async function resolveRepairOptions(
     peers: [],
     acceptLoss: false,
     live,
+    memberId: id,
+    othersServe: othersServe(observer.first, id),
     signal,
     progress,
     ...job.options,
     ...copyOptions(location),
-    server: job.options?.server ?? reportedReleaseLine(releases, circumstances.versions),
+    server: job.options?.server ?? reportedReleaseLine(releases, versions),
   }
 }
 
@@ -109,24 +107,24 @@ export async function rehearse(
   job: MemberJob,
   member: OpenedMember,
   request: MemberRequest,
-  circumstances: Circumstances,
+  env: MemberEnv,
 ): Promise<RehearsedJob> {
   const { location } = member
   const { directory } = location
   await fetchDataFiles(location)
-  const simulator = new StartSimulator(location, await resolveRepairOptions(job, location, request, circumstances))
+  const simulator = new StartSimulator(location, await resolveRepairOptions(job, location, request, env))
 
   // If an earlier run of this command has already replaced the files, and they start cleanly or the command is an undo,
   // no further change to them is planned.
   const bundles = await listBundles(directory)
   const isInterrupted = (await unfinishedBundles(directory)).length > 0
   const command = `${job.kind} ${job.choice ?? ''}`
-  const isAlreadyApplied = !isInterrupted && (await wasPut(circumstances.target, request.id, command, bundles))
+  const isAlreadyApplied = !isInterrupted && (await wasPut(env.found.target, request.id, command, bundles))
   const isResumed = isAlreadyApplied && (startsCleanly(await simulator.outlook()) || job.kind === 'data undo')
-  const { apply, ...change }: JobChange = isResumed
-    ? idleChange(emptyPlan(job.kind, { directory }))
-    : await job.plan(member, simulator.options)
-  const before = circumstances.responds ? await simulator.outlook() : simulator.latest
+  const { apply, consent, ...change } = isResumed
+    ? { ...idleChange(emptyPlan(job.kind, { directory })), typed: undefined, consent: null }
+    : await planAsAccepted(job, member, simulator.options)
+  const before = env.member.answer === null ? simulator.latest : await simulator.outlook()
 
   let journal: string | null = null
   if (change.refused === null && change.plan.steps.length > 0) {
@@ -138,12 +136,13 @@ export async function rehearse(
   if (edits.directories.length > 0) await simulator.simulateWithNewDirectories()
   const after = change.refused === null ? await simulator.outlook() : simulator.latest
 
-  const { isEmpty, mayHaveDiscarded, hasVoted } = await inspectRemainingData(location, after, edits, circumstances)
+  const { isEmpty, mayHaveDiscarded, hasVoted } = await inspectRemainingData(location, after, edits, simulator.options)
   // The user consents to a loss by choosing a keeper, or by typing a confirmation.
   const lacksConsentToLoss = request.keeper === undefined && change.typed == null
   return {
     ...change,
     copy: member,
+    consent,
     typed: change.typed?.replace(member.root, ''),
     edits,
     command,
@@ -159,6 +158,17 @@ export async function rehearse(
   }
 }
 
+/** Plans the change that the command in a request for consent would make, so that the gates judge that change. */
+async function planAsAccepted(
+  job: MemberJob,
+  member: OpenedMember,
+  options: RepairOptions,
+): Promise<JobChange & Pick<RehearsedJob, 'consent'>> {
+  const change = await job.plan(member, options)
+  if (change.refused?.code !== 'refused.loss') return { ...change, consent: null }
+  return { ...(await job.plan(member, { ...options, acceptLoss: true })), consent: change.refused }
+}
+
 interface RemainingData extends Pick<RehearsedJob, 'isEmpty' | 'hasVoted'> {
   /** This change or an earlier one has quarantined logs whose transactions the member may now lack. */
   readonly mayHaveDiscarded: boolean
@@ -168,7 +178,7 @@ async function inspectRemainingData(
   { directory, layout }: MemberLocation,
   after: Outlook | undefined,
   edits: Rehearsal['edits'],
-  circumstances: Circumstances,
+  options: RepairOptions,
 ): Promise<RemainingData> {
   // A server without data has the zxid 0, or -1 with db.autocreate=false.
   const loadsNoData = after?.lastZxid != null && BigInt.asIntN(64, after.lastZxid) <= 0n
@@ -177,7 +187,7 @@ async function inspectRemainingData(
   // Without consent, a new change (a swap of the kind `create`) discards transactions only if a serving quorum is shown
   // to have them. Its quarantined logs therefore count only while the others serve.
   const mayHaveDiscarded =
-    (circumstances.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
+    (options.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
   const hasVoted = existsSync(directory) && ((await readMemberFiles(directory)).currentEpoch ?? 0n) > 0n
   return { isEmpty, mayHaveDiscarded, hasVoted }
 }

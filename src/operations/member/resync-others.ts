@@ -22,7 +22,7 @@ import type { RepairOptions } from '../data/repair/repair.ts'
 import { readCopy } from './copy.ts'
 import { repairJob } from './jobs.ts'
 import { applyParts, type Part } from './parts.ts'
-import { planOnMember } from './prepare.ts'
+import { planOnMember } from './phases.ts'
 import type { JobChange, MemberJob, MemberRequest } from './rehearse.ts'
 import { setAsideJob } from './set-aside.ts'
 

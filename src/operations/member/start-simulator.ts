@@ -11,7 +11,7 @@ import type { RepairOptions } from '../data/repair/repair.ts'
 import { startChecks } from '../data/repair/start-checks.ts'
 
 /** What a simulated start shows. The tree itself is not kept. */
-export interface Outlook extends Pick<Prediction, 'server' | 'lastZxid' | 'nodes'> {
+export interface Outlook extends Pick<Prediction, 'server' | 'outcome' | 'lastZxid' | 'nodes'> {
   readonly checks: readonly Check[]
   readonly loaded: Loaded | undefined
 }
@@ -54,6 +54,13 @@ export const startsCleanly = (outlook: Outlook | undefined): boolean =>
   outlook?.checks.every(({ ok }) => ok !== false) ?? false
 
 function outlookOf(examination: Examination, reaches: bigint | null = null): Outlook {
-  const { server, lastZxid, nodes } = examination.result.prediction
-  return { server, lastZxid, nodes, checks: startChecks(examination.result, reaches), loaded: loadedBy(examination) }
+  const { server, outcome, lastZxid, nodes } = examination.result.prediction
+  return {
+    server,
+    outcome,
+    lastZxid,
+    nodes,
+    checks: startChecks(examination.result, reaches),
+    loaded: loadedBy(examination),
+  }
 }

@@ -3,7 +3,8 @@
  * one, ensemble/start-order.ts decides whether the election can discard the data of another member.
  */
 
-import { joinRefusal } from '../../change/member/join-gates.ts'
+import { repairOf } from '../../change/member/gates.ts'
+import { joinRefusal, SET_ASIDE } from '../../change/member/join-gates.ts'
 import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
 import { flagsForAllHosts, withoutHostAccess } from '../../ensemble/all-hosts.ts'
 import {
@@ -94,7 +95,7 @@ export function electionOutlook(election: Election, { isEmpty }: RehearsedJob, e
 const NO_WRITES: OwnWrites = { conflicts: [], tail: [] }
 
 export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: MemberEnv): Promise<StartOutlook> {
-  const { member, found, keeper, flags } = env
+  const { member, found, keeper } = env
   const { leader } = view.overview
   const keepsOwnData = !rehearsed.isEmpty && !rehearsed.typed
   const joinsLeader = leader !== null && !member.ready && keeper === undefined
@@ -115,7 +116,7 @@ export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: 
   if (writes.tail.length === 0) return { refused, notes }
   const znodes = `${plural(writes.tail.length, 'znode')}, such as ${writes.tail[0]}`
   notes.push(
-    `the last writes of ${member.name} were never acknowledged, unless the other members have lost data. To export them first, run: zkops data repair${flags} --remedy data.set-aside`,
+    `the last writes of ${member.name} were never acknowledged, unless the other members have lost data. To export them first, run: ${repairOf(member.id)} --remedy ${SET_ASIDE}`,
   )
   return { refused, notes, loss: `the writes of ${member.name} that were not found on the leader, in ${znodes}` }
 }

@@ -46,9 +46,13 @@ test.each([
   ['-', { ...upFor(90), isPortOpen: true, files: { answer: 'unknown' } }, 'unknown-fact'],
   ['-', { ...upFor(90), isPortOpen: true, files: { answer: 'unknown' }, isInCrashLoop: true }, undefined],
   ['-L-', { ...upFor(1), isInCrashLoop: true }, 'degraded'],
+  ['-?-', { ...upFor(1), isPortOpen: true }, 'degraded'],
+  ['-?-', { ...upFor(1), isPortOpen: true, failsToLoad: true }, undefined],
+  ['-?-', { ...upFor(3600), isPortOpen: true, failsToLoad: true }, 'degraded'],
+  ['-L-', { ...upFor(1), failsToLoad: true }, 'degraded'],
 ])('the stop of server 1 of %s, case %#', (states, more, code) => {
   const view = rollView({ states, ...more })
-  const usual = { survey: { state: 'absent' }, isPortOpen: false, files: { answer: 'yes' }, accept: [], flags: '' }
+  const usual = { survey: { state: 'absent' }, isPortOpen: false, files: { answer: 'yes' }, accept: [] }
   expect(stopRefusal(view, { ...usual, member: view.members[0], ...more })?.code).toBe(code && `refused.${code}`)
 })
 
@@ -111,7 +115,7 @@ test.each([
 ])('the stop of server 1 outside the quorum of %s, case %#', (states, more, code) => {
   const view = splitView(states)
   expect(view.members.map(({ isOutsider }) => isOutsider)).toEqual([true, undefined, undefined])
-  const request = { member: view.members[0], survey: {}, files: { answer: 'yes' }, accept: [], flags: '', ...more }
+  const request = { member: view.members[0], survey: {}, files: { answer: 'yes' }, accept: [], ...more }
   expect(stopRefusal(view, request)?.code).toBe(code && `refused.${code}`)
 })
 
@@ -122,7 +126,7 @@ test.each(['LLF', 'LF?', 'A--', 'LJ'])('no member of %s with one server list is 
 
 test('a history is set aside only for a quorum that has znodes', () => {
   const specs = [{ states: '?LF' }, { states: '??-' }, { states: '?LF', metrics: { 2: { znode_count: 5 } } }]
-  const codes = specs.map(rollView).map((view) => setAsideRefusal(view, view.members[0], '')?.code)
+  const codes = specs.map(rollView).map((view) => setAsideRefusal(view, view.members[0])?.code)
   expect(codes).toEqual([undefined, 'refused.no-leader', 'refused.other-command'])
 })
 
@@ -132,7 +136,7 @@ test.each([
   [{ accept: [] }, 'refused.no-spare'],
   [{ lost: ['/new'] }, 'refused.loss'],
 ])('the resync of all other members with %j gives %s', (more, code) => {
-  expect(keeperRefusal({ keeper: 3, kept: ['/app'], lost: [], flags: '', ...DOWNTIME, ...more })?.code).toBe(code)
+  expect(keeperRefusal({ keeper: 3, kept: ['/app'], lost: [], ...DOWNTIME, ...more })?.code).toBe(code)
 })
 
 test.each([
@@ -143,5 +147,5 @@ test.each([
   [rollView({ states: '-LF' }), { conflicts: ['/own'] }, 'refused.data-differs'],
   [splitView('LLF'), {}, 'refused.other-command'],
 ])('the start of a member that may not share the history, case %#', (view, more, code) => {
-  expect(joinRefusal(view, { member: view.members[0], flags: '', conflicts: [], ...more })?.code).toBe(code)
+  expect(joinRefusal(view, { member: view.members[0], conflicts: [], ...more })?.code).toBe(code)
 })

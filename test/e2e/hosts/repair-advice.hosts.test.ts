@@ -1,6 +1,7 @@
 /* Runs the commands that data doctor and data repair print, under a forking unit that restarts its server. */
 import { expect, test } from 'vitest'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { damageLog } from '../../helpers/hosts/damage.ts'
 import { deployLayout, type LayoutEnsemble } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { PACKAGE } from '../../helpers/hosts/network.ts'
@@ -56,6 +57,28 @@ describeOnHosts('printed advice passes the gates of the start that it leads to',
     expect(await outputOf(host, 'zkops data doctor')).toMatch(/1\. df -h.*chown.*starts empty/s)
     const refusal = await outputOf(operator, 'zkops data repair --member 1 --execute', 'admin')
     await operator.must(`${/run: (zkops .*)/.exec(refusal)![1]} --execute`, { user: 'admin' })
+    expect(await host.must('zkops znode get /app --connect localhost:2181')).toContain('kept')
+  })
+
+  test.runIf(FULL)('with one host gone, the printed commands repair a member in a crash loop', LIMIT, async () => {
+    await using ensemble = await deploy(3)
+    const { operator } = ensemble
+    const host = ensemble.host(1)
+    const succeed = (line: string): Promise<string> => operator.must(line, { user: 'admin' })
+    await succeed('zkops znode create /app kept --execute')
+    await damageLog(host, DATA, succeed)
+    await ensemble.network.destroy(ensemble.host(3))
+    await host.must('systemctl stop zk; systemctl start --no-block zk')
+
+    const repair = 'zkops data repair --member 1 --execute'
+    const truncation = `${repair} --remedy log.truncate`
+    expect(await outputOf(operator, truncation, 'admin')).toMatch(/refused\.start-order/)
+    const consent = await outputOf(operator, `${truncation} --accept older-data`, 'admin')
+    const command = /to accept the loss, run: (zkops .*)/.exec(consent)![1]!
+    expect(await succeed(`${command} --dry-run`)).toContain('start')
+
+    expect(await outputOf(host, 'zkops data doctor')).not.toMatch(/data repair \//)
+    expect(await succeed(`${repair} --accept older-data --json`)).toContain('"remedy": "log.patch"')
     expect(await host.must('zkops znode get /app --connect localhost:2181')).toContain('kept')
   })
 })

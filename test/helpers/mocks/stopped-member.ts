@@ -73,7 +73,10 @@ export function stoppedMember(entry: CatalogueEntry, { release = '3.9.5', isMini
       const { plan, refused } = JSON.parse((await local([...args, '--dry-run', '--json'])).stdout)
       const typed = /--confirm (0x\S+)?/.exec(refused?.why ?? '')
       if (!plan?.steps.length || (refused !== null && typed === null)) return undefined
-      return [...args, '--execute', ...(typed === null ? [] : ['--accept-loss', '--confirm', typed[1] ?? dataDir])]
+      if (typed === null) return [...args, '--execute']
+      // Like the printed command, this names the remedy, because the default depends on whether the others serve.
+      const remedy = args.includes('--remedy') || !plan.base.remedy ? [] : ['--remedy', plan.base.remedy]
+      return [...args, ...remedy, '--execute', '--accept-loss', '--confirm', typed[1] ?? dataDir]
     },
     /** The names, kinds, modes, owners and contents of all files outside the undo bundles. */
     files: () => fileStates(join(root, 'zk')).map(({ line }) => line),

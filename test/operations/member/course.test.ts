@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { courseOf, stoppedChecks } from '../../../src/operations/member/course.ts'
+import { firstToReport, withUserFlags } from '../../../src/operations/member/consent.ts'
+import { courseOf, leadsToStart, stoppedChecks } from '../../../src/operations/member/course.ts'
 import { courseRefusal, releaseRefusal, replanRefusal } from '../../../src/operations/member/course-refusals.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 
@@ -11,7 +12,14 @@ const pod = (isHeld) => ({ service: undefined, pod: { isHeld } })
 function situation(states, more = {}) {
   const view = rollView({ states })
   const edits = { directories: [], markers: [], survey: {} }
-  const rehearsed = { plan: planOf([{}]), edits, refused: null, startsAfter: true, after: { checks: [] } }
+  const rehearsed = {
+    plan: planOf([{}]),
+    edits,
+    refused: null,
+    consent: null,
+    startsAfter: true,
+    after: { checks: [] },
+  }
   const service = { stop: 'stop', start: 'start' }
   return {
     ...rehearsed,
@@ -21,7 +29,6 @@ function situation(states, more = {}) {
     supervisor: {},
     service,
     starts: true,
-    flags: '',
     ...more,
   }
 }
@@ -60,7 +67,10 @@ test.each([
 
 test('a held pod is not verified, and is released only without a fault', () => {
   const last = (more) => stoppedChecks(situation('-LF', { ...pod(true), ...more })).at(-1)
-  expect(last({})).toMatchObject({ ok: null, detail: expect.stringMatching(/run: zkops data repair --hold$/) })
+  expect(last({})).toMatchObject({
+    ok: null,
+    detail: expect.stringMatching(/run: zkops data repair --member 1 --hold$/),
+  })
   expect(last({ starts: false }).ok).toBeNull()
   expect(last(FAULT).detail).not.toContain('release')
 })
@@ -71,6 +81,32 @@ test.each([
   [{ typed: '0x5..0x7' }, 'refused.loss'],
   [{ plan: planOf([{}], 'data.resync') }, 'refused.changed'],
   [FAULT, 'refused.changed'],
+  [{ consent: { code: 'refused.loss' } }, 'refused.loss'],
 ])('the plan after the stop, case %#', (more, code) => {
   expect(replanRefusal(situation('FLF', { typed: '0x5..0x6' }), situation('FLF', more))?.code).toBe(code)
+})
+
+test.each([
+  ['-LF', 'other-command', true],
+  ['FLF', 'other-command', false],
+  ['-LF', 'no-help', false],
+])('whether the advice for server 1 of %s in refused.%s leads to a start', (states, code, expected) => {
+  expect(leadsToStart(situation(states, { refused: { code: `refused.${code}` } }))).toBe(expected)
+})
+
+test.each([
+  [['loss', 'standalone', 'degraded', 'start-order'], 'degraded'],
+  [['loss', 'no-spare'], 'no-spare'],
+  [['loss'], 'loss'],
+  [[], undefined],
+])('of the refusals %j, the user sees %s', (codes, expected) => {
+  const refusals = codes.map((code) => ({ code: `refused.${code}` }))
+  expect(firstToReport([null, ...refusals])?.code).toBe(expected && `refused.${expected}`)
+})
+
+test('the command that accepts a loss keeps the earlier consents of the user', () => {
+  const consent = { code: 'refused.loss', why: 'run: zkops data repair --accept-loss' }
+  expect(withUserFlags(consent, { starts: false, hold: true, accept: ['older-data'] }).why).toBe(
+    `${consent.why} --no-start --hold --accept older-data`,
+  )
 })

@@ -29,6 +29,16 @@ export function choose(examination: Examination, options: RepairOptions): Propos
   return losslessAlternative(firstRemedy, proposals) ?? firstRemedy
 }
 
+/** The truncation that can replace a resync which the user has not asked for. */
+export function truncationInPlaceOf(
+  chosen: Proposal | undefined,
+  proposals: readonly Proposal[],
+  { plan, remedy }: Pick<RepairOptions, 'plan' | 'remedy'>,
+): Proposal | undefined {
+  const isDefaultResync = chosen?.operation?.kind === 'resync' && plan === undefined && remedy === undefined
+  return isDefaultResync ? proposals.find(({ operation }) => operation?.kind === 'truncate') : undefined
+}
+
 function chooseByRank(rank: number, proposals: readonly Proposal[]): Proposal {
   const proposal = proposals[rank - 1]
   if (proposal !== undefined) return proposal

@@ -108,6 +108,11 @@ function comparisonFailure(error: unknown, name: string): EnsembleEvidence {
   return unsafeResult(`cannot compare the znodes of this member with ${name}: ${error.message}`)
 }
 
+export async function hasLeader(live: FoundTarget, signal: AbortSignal): Promise<boolean> {
+  const { members } = (await observeFound(live, { signal })).overview
+  return members.some((member) => stateOf(member) === 'leading')
+}
+
 /** The evidence of the running members for an epoch repair. */
 export async function runningMembers(
   live: FoundTarget,

@@ -24,7 +24,7 @@ import { isHarmless } from '../doctor/harmless.ts'
 import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
 import { planEpochRepair, type RunningMembers } from '../epoch/repair.ts'
 import { type ApplyOptions, locationOf } from './apply.ts'
-import { choose } from './choose.ts'
+import { choose, truncationInPlaceOf } from './choose.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 import { planOperation } from './plan-operation.ts'
 import { planResumption } from './plan-resumption.ts'
@@ -41,6 +41,8 @@ export interface RepairOptions extends ApplyOptions {
   readonly proof?: EnsembleProof | undefined
   /** The running ensemble to query for that check. */
   readonly live?: FoundTarget | undefined
+  /** Whether the other members serve, if the caller has already observed them. */
+  readonly othersServe?: boolean | undefined
 }
 
 export interface RepairChange {
@@ -68,7 +70,7 @@ async function planChange(request: RepairOptions): Promise<OfflineChange> {
   const layoutRefusal = unknownRefusal(examination.unknowns)
   if (layoutRefusal !== undefined) return refusedChange(noRepair, layoutRefusal)
 
-  const proposal = choose(examination, options)
+  const proposal = await chooseForEnsemble(examination, options)
   if (proposal === undefined) {
     if (isBlank(options.layout)) throw blankError(options.dir)
     return planWithoutRemedy(noRepair, examination, options)
@@ -79,6 +81,16 @@ async function planChange(request: RepairOptions): Promise<OfflineChange> {
   }
 
   return planRemedy(proposal, proposal.operation, examination, options, runLocked)
+}
+
+/** A resync needs a leader, so without one the default is the repair that keeps the records before the damage. */
+async function chooseForEnsemble(examination: Examination, options: RepairOptions): Promise<Proposal | undefined> {
+  const { live, othersServe, signal } = options
+  const proposal = choose(examination, options)
+  const truncation = truncationInPlaceOf(proposal, examination.proposals, options)
+  if (truncation === undefined || live === undefined) return proposal
+  const { hasLeader } = await import('./ensemble-proof.ts')
+  return (othersServe ?? (await hasLeader(live, signal))) ? proposal : truncation
 }
 
 /** Epoch repairs and seeds are also commands of their own, whose planners handle the consent. */
