@@ -5,7 +5,7 @@ import { holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { objectsFrom, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { rethrowIfUnexpected } from '../../support/errors.ts'
+import { isCode, rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
 import { withRestarts } from './blockers.ts'
 import { type MemberSet, type PodWork, podsText } from './members.ts'
 
@@ -15,6 +15,12 @@ export interface HoldOutlook {
 }
 
 const PERMISSIONS_HINT = 'A hold needs get and patch on statefulsets, get and delete on pods, and create on pods/exec'
+
+/** Adds all permissions that a hold needs to the error of a request that the cluster has denied. */
+export function withPermissionsHint(error: unknown): unknown {
+  const isDenied = isCode(error, 'stopped.command') && /forbidden/i.test(error.message)
+  return isDenied ? new ZkopsError(error.code, error.message, { hint: `${PERMISSIONS_HINT}.` }) : error
+}
 
 /**
  * Refuses pods that sleep although the set records no hold (`isOpen`), as in the diagnostic mode of a chart. Without

@@ -6,6 +6,7 @@
 
 import { requireSameTarget } from '../../change/ensemble/find.ts'
 import { withRestarts } from '../../change/pods/blockers.ts'
+import { withPermissionsHint } from '../../change/pods/checks.ts'
 import { forgetEndedHold } from '../../change/pods/hold-record.ts'
 import { type MemberSet, memberSets, podsOf, podsText } from '../../change/pods/members.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
@@ -64,7 +65,8 @@ export async function changeOnPodsWithin(
   const { id, hold, starts = true } = request
   // Without --hold, a failed lookup is ignored, because the planner may need no access to the StatefulSet.
   // `nullOnFailure` returns null for an ordinary failure, and rethrows any other error.
-  const ignoreUnlessHolding = (error: unknown) => (hold ? Promise.reject(error) : nullOnFailure(error))
+  const ignoreUnlessHolding = (error: unknown) =>
+    hold ? Promise.reject(withPermissionsHint(error)) : nullOnFailure(error)
   const target = request.live?.target
   const ids = target?.servers.map((server) => server.id).filter((serverId) => id === undefined || serverId === id) ?? []
   if (target === undefined || ids.length === 0) return planAndApply(dialog.change)

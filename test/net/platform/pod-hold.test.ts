@@ -1,7 +1,7 @@
 /* The decisions about held pods, on sample objects. test/e2e/hosts/hold.hosts.test.ts runs the steps. */
 import { expect, test } from 'vitest'
 import { withRestarts } from '../../../src/change/pods/blockers.ts'
-import { foreignHoldRefusal, holdRefusal } from '../../../src/change/pods/checks.ts'
+import { foreignHoldRefusal, holdRefusal, withPermissionsHint } from '../../../src/change/pods/checks.ts'
 import { serverOf } from '../../../src/config/inventory/inventory.ts'
 import { containerOf } from '../../../src/net/platform/container.ts'
 import { ownersAfterHold } from '../../../src/net/platform/field-owners.ts'
@@ -11,6 +11,7 @@ import { holdLines, holdSteps } from '../../../src/net/platform/pod-hold.ts'
 import { holdOf, podSetOf, SLEEP, setAccess } from '../../../src/net/platform/pod-set.ts'
 import { keepsData } from '../../../src/net/platform/pod-volumes.ts'
 import { needsHoldFirst } from '../../../src/operations/member/first-hold.ts'
+import { ZkopsError } from '../../../src/support/errors.ts'
 import { shellWords } from '../../../src/support/shell-words.ts'
 
 const UNKNOWN = { dataDir: null, dataLogDir: null }
@@ -218,4 +219,12 @@ test('the variables of the image show a log directory outside the claim', () => 
   const env = [{ name: 'ZOO_DATA_LOG_DIR', value: '/datalog' }]
   const containers = [{ name: 'zk', env, volumeMounts: [{ name: 'data', mountPath: '/data' }] }]
   expect(keepsData({ spec: { containers, volumes: [{ name: 'data' }] } }, 'zk', UNKNOWN)).toBe(false)
+})
+
+test('a denied request lists the permissions of a hold', () => {
+  const hintFor = (message) => withPermissionsHint(new ZkopsError('stopped.command', message)).hint
+  expect(hintFor('Error from server (Forbidden): statefulsets.apps "zk" is forbidden')).toContain(
+    'patch on statefulsets',
+  )
+  expect(hintFor('connection refused')).toBeUndefined()
 })
