@@ -30,11 +30,11 @@ export interface Invocation {
 export function typedSelection(argv: readonly string[]): Selection | undefined {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   const words = argv.slice(0, end).flatMap((word) => word.split(/(?<=^--[a-z]+)=/))
-  const valueOf = (...names: string[]): string | undefined => words.find((_, i) => names.includes(words[i - 1] ?? ''))
+  const typed = (...names: string[]): string | undefined => words.find((_, i) => names.includes(words[i - 1] ?? ''))
   const values = {
-    inventory: valueOf('--inventory'),
-    ensemble: valueOf('--ensemble'),
-    connect: valueOf('--connect', '-c'),
+    inventory: typed('--inventory'),
+    ensemble: typed('--ensemble'),
+    connect: typed('--connect', '-c'),
   }
   const named = Object.entries(values).flatMap(([name, value]) => (value ? [` --${name} ${quoted(value)}`] : []))
   if (named.length === 0) return undefined

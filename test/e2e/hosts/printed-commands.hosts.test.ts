@@ -23,7 +23,6 @@ describeInFull('without an inventory', () => {
     const { type } = operatorShell(member)
     async function output(line: string): Promise<string> {
       const { stdout, stderr } = await member.run(line, { user: 'admin' })
-      if (process.env.SHOW) console.log(`$ ${line}\n${stdout}${stderr}`)
       return stdout + stderr
     }
 
