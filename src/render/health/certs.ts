@@ -16,7 +16,7 @@ export function certsText(result: CertsResult, style: Style): string {
   const name = result.ensemble === null ? 'files' : printable(result.ensemble)
   const tlsPortCount = ports.filter(({ state }) => state === 'tls').length
   const callerRows = result.caller.map((certificate) => ['-', 'zkops (client)', ...cells(certificate)])
-  const rows = [...ports.flatMap(portRows), ...stores.flatMap(storeRows), ...callerRows]
+  const rows = [...ports.flatMap(portRows), ...stores.flatMap((store) => storeRows(store, findings)), ...callerRows]
   const portsText = result.ensemble === null ? '' : `${tlsPortCount} of ${ports.length} ports present certificates, `
   return [
     `${color.bold(name)}: ${status}: ${portsText}${plural(stores.length, 'store')}\n`,
@@ -31,8 +31,18 @@ function portRows({ member, kind, host, port, state, reason, chain }: PortCertif
   return chain.map((certificate, i) => [i === 0 ? orDash(member) : '', i === 0 ? endpoint : '', ...cells(certificate)])
 }
 
-function storeRows({ member, file, state, certificates }: StoreCertificates): readonly string[][] {
-  if (certificates.length === 0) return [[orDash(member), file, state === 'opened' ? 'empty' : state]]
+/** A file that may not be opened has the state `missing` too, and only its finding tells the two apart. */
+function stateText({ member, file, state }: StoreCertificates, findings: CertsResult['findings']): string {
+  const isUndecided = findings.some(
+    (finding) => finding.code === 'certs.store-unknown' && finding.file === file && `${finding.member ?? null}` === `${member}`,
+  )
+  if (state === 'missing' && isUndecided) return 'unreadable'
+  return state === 'opened' ? 'empty' : state
+}
+
+function storeRows(store: StoreCertificates, findings: CertsResult['findings']): readonly string[][] {
+  const { member, file, certificates } = store
+  if (certificates.length === 0) return [[orDash(member), file, stateText(store, findings)]]
   return certificates.map((certificate, i) => [
     i === 0 ? orDash(member) : '',
     i === 0 ? file : '',

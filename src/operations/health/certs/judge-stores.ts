@@ -3,6 +3,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { expiryOf, oneLine } from '../../../config/security/certificate.ts'
 import type { Problem } from '../../../config/security/verdict.ts'
+import { NEEDS_ROOT } from '../../../support/advice.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { CertificateCheckInput } from './found-chains.ts'
 import { finding } from './report.ts'
@@ -12,7 +13,8 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
     for (const { location, verdict } of stores) {
       if (verdict.answer === 'yes') continue
       const { key, value: file } = location
-      const { answer, fault, why, remedy } = verdict
+      const { answer, fault, why } = verdict
+      const remedy = verdict.remedy ?? (why.endsWith('(denied)') ? NEEDS_ROOT : undefined)
       const code = answer === 'no' ? 'certs.store' : 'certs.store-unknown'
       const severity = storeSeverity(verdict, isLocal)
       const message = fault === 'access' ? why : why.replace(file, key)

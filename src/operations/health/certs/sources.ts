@@ -58,10 +58,10 @@ const DEFAULT_ADMIN_PORT = 8080
 
 export function tlsPorts(target: Target, configs: readonly Member[], quorumTls: boolean): readonly TlsPort[] {
   const allUseQuorumTls = quorumTls || configs.some((member) => isEnabled(member, 'sslQuorum'))
-  // Only a connect string is known.
+  // Only a connect string is known. Without TLS settings, its ports may be either kind.
   if (target.servers.length === 0) {
-    const clients = target.tls === null ? [] : target.connect
-    return clients.map(({ host, port }) => ({ member: null, kind: 'client', host, port, certain: true }))
+    const certain = target.tls !== null
+    return target.connect.map(({ host, port }) => ({ member: null, kind: 'client', host, port, certain }))
   }
   const anyUsesHttps = configs.some(usesHttps)
   const configOf = (id: number): Member | undefined => configs.find((member) => memberId(member) === BigInt(id))
