@@ -54,7 +54,7 @@ const NEEDS: Readonly<Record<JobReadiness['job'], readonly Need[]>> = {
   status: [needsPort],
   backup: [needsFiles],
   roll: [needsRestart, needsPort],
-  repair: [needsFiles, needsStopAndStart],
+  repair: [needsFiles, needsStopAndStart, needsPortIfRunning],
   reconfig: [needsReconfig, needsPort],
 }
 
@@ -78,6 +78,11 @@ export function judgeJobs(
 
 function needsPort({ portProblem }: TriedMember): string | undefined {
   return portProblem
+}
+
+/** A repair compares a member with those that run, while the member itself is usually down. */
+function needsPortIfRunning({ host, portProblem }: TriedMember): string | undefined {
+  return !isFailure(host) && host.process !== undefined ? portProblem : undefined
 }
 
 function needsFiles(member: TriedMember, { remedies }: JobContext): string | undefined {
