@@ -113,11 +113,19 @@ function withNewConnection<T>(
   })
 }
 
+/** Names the identities of a session that was denied access, in sentences that end with a space. */
+export function sessionText(names: readonly string[]): string {
+  if (names.length === 0) return ''
+  const hasDigest = names.some((name) => name.startsWith('digest:'))
+  const passwordAdvice = hasDigest ? 'Check the password: a digest login accepts a wrong one too. ' : ''
+  return `This session is ${names.join(' and ')}. ${passwordAdvice}`
+}
+
 /** Adds the session's identities to the hint. Servers report them from 3.7 on. */
 async function withIdentities(error: ZkopsError, session: Session): Promise<ZkopsError> {
   const identities = await session.whoAmI().catch(nullOnFailure)
   if (identities === null || identities.length === 0) return error
   const names = identities.map(({ scheme, user }) => identityText({ scheme, id: user }))
-  const hint = `This session is ${names.join(' and ')}. ${error.hint ?? ''}`.trim()
+  const hint = `${sessionText(names)}${error.hint ?? ''}`.trim()
   return new ZkopsError(error.code, error.message, { hint })
 }

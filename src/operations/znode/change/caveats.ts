@@ -1,5 +1,6 @@
 /* The refusals, findings and notes that follow from what a planner has observed. */
 
+import { sessionText } from '../../../change/znodes/connection.ts'
 import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
 import type { Conflict } from '../../../change/znodes/model.ts'
 import { type Tally, tallyText } from '../../../change/znodes/tally.ts'
@@ -37,8 +38,7 @@ export function observedRefusal({
   access,
 }: PlanContext): Refusal | undefined {
   const { unreadable, denied, tooLarge, masked, unsupported, missingAboveChroot: chrootParent } = observed
-  const caller = access.names.length === 0 ? '' : `This session is ${access.names.join(' and ')}. `
-  const loginAdvice = `${caller}Log in with that permission: pass --auth-user for a digest entry, --jaas for sasl, or --tls-cert for x509`
+  const loginAdvice = `${sessionText(access.names)}Log in with that permission: pass --auth-user for a digest entry, --jaas for sasl, or --tls-cert for x509`
 
   if (chrootParent !== undefined) return chrootRefusal(connection.target, chrootParent)
   if (unreadable.count > 0) {
