@@ -1,6 +1,6 @@
 /* Loads the credentials and routes of a target in the form that the connection code expects. */
 
-import { isImplicitScheme, type TargetAdmin, type TargetSasl } from '../config/inventory/credentials.ts'
+import { isImplicitScheme, type TargetAdmin, type TargetAuth, type TargetSasl } from '../config/inventory/credentials.ts'
 import type { TlsFiles } from '../config/inventory/inventory.ts'
 import type { AdminAccess } from '../net/admin/admin-server.ts'
 import type { SaslMechanism } from '../net/client/types.ts'
@@ -23,13 +23,13 @@ export interface Access {
 
 /** Throws `usage` and `input.*`. */
 export async function accessOf(target: Target): Promise<Access> {
-  const { timeoutMs, tls, sasl, admin } = target
+  const { timeoutMs, tls, sasl, auth, admin } = target
 
   return {
     timeoutMs,
     routes: routesOf(target),
     tls: await tlsMaterial(tls),
-    sasl: sasl === undefined ? null : await sharedMechanism(sasl, timeoutMs),
+    sasl: sasl === undefined ? await storedSaslLogin(auth) : await sharedMechanism(sasl, timeoutMs),
     admin: admin === undefined ? null : await adminAccess(admin),
   }
 }
@@ -49,6 +49,13 @@ function sharedMechanism(sasl: TargetSasl, timeoutMs: number): Promise<SaslMecha
     const { saslMechanism } = await import('./sasl-login.ts')
     return saslMechanism(sasl, timeoutMs)
   })
+}
+
+/** The login of `--auth-scheme sasl`. If its password needs a prompt, only the command's own sessions get it. */
+async function storedSaslLogin(auth: TargetAuth | null): Promise<SaslMechanism | null> {
+  if (auth?.scheme !== 'sasl' || auth.password.kind === 'prompt') return null
+  const { digestMd5 } = await import('../net/client/sasl/digest-md5.ts')
+  return digestMd5({ user: auth.user, password: await passwordOf(auth, async () => '') })
 }
 
 const adminPasswords = new WeakMap<TargetAdmin, Promise<string>>()

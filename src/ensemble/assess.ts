@@ -46,7 +46,7 @@ export async function assessEnsemble(foundTarget: FoundTarget, options: AssessOp
   const { members, confirmed } = await inferStates(queriedMembers, rules, access, options)
   const tookMs = performance.now() - startedMs
 
-  if (testLogin && (target.sasl !== undefined || target.admin !== undefined)) {
+  if (testLogin && (access.sasl !== null || target.admin !== undefined)) {
     const { verifyLogins } = await import('./verify-login.ts')
     await verifyLogins(members, access)
   }

@@ -35,7 +35,7 @@ export const LOGIN = {
     'User to authenticate as. The password comes from --password-file, ZKOPS_PASSWORD or a prompt.',
     '<user>',
   ),
-  'auth-scheme': flag('Authentication scheme for --auth-user (default: digest).', '<scheme>'),
+  'auth-scheme': flag('Authentication scheme for --auth-user, such as sasl for DIGEST-MD5 (default: digest).', '<scheme>'),
   'password-file': flag('File whose first line is the password.', '<file>'),
 }
 

@@ -86,12 +86,37 @@ export function credentialsOf(
   const saslSettings = client === undefined ? DEFAULT_SASL : client.sasl
   const adminTls = tlsOf(inventory.admin?.tls ?? null, options.admin ?? {}, admin, ADMIN_PORT)
   const adminAuth = authOf(inventory.admin?.auth ?? null, options.admin ?? {}, environment, ADMIN_PORT)
+  const { auth, sasl } = withOneSaslLogin(
+    authOf(inventory.auth, options, environment, CLIENT_PORT),
+    jaasFile === undefined || saslSettings === null ? undefined : { ...saslSettings, file: jaasFile },
+    options,
+  )
   return {
     tls: tlsOf(inventory.tls, options, client, CLIENT_PORT),
-    auth: authOf(inventory.auth, options, environment, CLIENT_PORT),
-    sasl: jaasFile === undefined || saslSettings === null ? undefined : { ...saslSettings, file: jaasFile },
+    auth,
+    sasl,
     admin: adminTls === null && adminAuth === null ? undefined : { tls: adminTls, auth: adminAuth },
   }
+}
+
+/** A connection has one SASL login. A name with a password replaces a JAAS file, unless only that file is a flag. */
+function withOneSaslLogin(
+  auth: TargetAuth | null,
+  sasl: TargetSasl | undefined,
+  { jaas, authScheme }: CredentialOptions,
+): Pick<Credentials, 'auth' | 'sasl'> {
+  if (auth?.scheme !== 'sasl') return { auth, sasl }
+  if (auth.user.includes(':')) throw passwordInUserError()
+  if (jaas === undefined) return { auth, sasl: undefined }
+  if (authScheme === undefined) return { auth: null, sasl }
+  throw new ZkopsError('usage', '--jaas and --auth-scheme sasl cannot be used together')
+}
+
+/** The message omits the value, because zkCli's `addauth` takes the password after a colon. */
+export function passwordInUserError(): ZkopsError {
+  return new ZkopsError('usage', 'invalid user: expected a name without ":" and without a password', {
+    hint: 'Pass only the name. The password comes from --password-file, ZKOPS_PASSWORD or a prompt.',
+  })
 }
 
 function tlsOf(
@@ -170,9 +195,9 @@ export function credentialFlags(options: CredentialOptions): Readonly<Record<str
   return { ...portFlags(options), jaas: options.jaas, ...switches, ...Object.fromEntries(admin) }
 }
 
-/** The name of a digest user ends at the first colon. What follows is a password, as in zkCli's `addauth`. */
+/** The name of a digest or SASL user ends at the first colon. What follows is a password, as in zkCli's `addauth`. */
 export function printedUser(user: string, scheme = 'digest'): string {
-  return scheme === 'digest' ? user.split(':')[0]! : user
+  return scheme === 'digest' || scheme === 'sasl' ? user.split(':')[0]! : user
 }
 
 function portFlags(port: PortOptions): Readonly<Record<string, string | undefined>> {

@@ -1,25 +1,33 @@
 /* Reads the password of a target's user from a file, the environment or a prompt. */
 
 import { isWorldReadable } from '../../config/files/read-by-others.ts'
+import { type PasswordSource, passwordInUserError, printedUser } from '../../config/inventory/credentials.ts'
 import { INVENTORY_FINDINGS } from '../../config/inventory/findings.ts'
 import type { TargetAuth } from '../../config/inventory/target.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { warn } from '../../support/warn.ts'
 
 /** Prompts on the terminal without echoing the input. */
 export type SecretPrompt = (question: string) => Promise<string>
 
+/** A password file may be a pipe, which can be read only once. */
+const filePasswords = new WeakMap<PasswordSource, string>()
+
 /** Returns the password without the user name. Throws `usage` and `input.*`. */
 export async function passwordOf(
-  { user, password }: TargetAuth,
+  { scheme, user, password }: TargetAuth,
   prompt: SecretPrompt,
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): Promise<string> {
-  if (password.kind === 'prompt') return prompt(`Password for ${user}: `)
+  if (password.kind === 'prompt') {
+    if (printedUser(user, scheme) !== user) throw passwordInUserError()
+    return prompt(`Password for ${user}: `)
+  }
   if (password.kind === 'entered') return password.read()
-  if (password.kind === 'file') return passwordIn(password.file)
+  if (password.kind === 'file') return getOrInsert(filePasswords, password, () => passwordIn(password.file))
   const value = environment[password.variable]
   if (value !== undefined) return checkedPassword(value, password.variable)
   throw new ZkopsError('usage', `the environment variable ${password.variable} is not set`, {

@@ -55,7 +55,7 @@ const CODES: Readonly<Record<string, KnownCode>> = {
   },
   '-124': {
     name: 'session-closed-require-sasl',
-    hint: 'The server requires a login. Pass --auth-user for digest, --jaas for SASL or a client certificate for x509, as enforce.auth.schemes on the server specifies.',
+    hint: 'The server requires a login. Pass --auth-user for digest, --jaas or --auth-scheme sasl for SASL, or a client certificate for x509, as enforce.auth.schemes on the server specifies.',
   },
   '-125': { name: 'quota-exceeded' },
   '-127': { name: 'throttled', hint: 'Retry later: the server is overloaded and is dropping requests.' },

@@ -72,11 +72,11 @@ async function waitForFirstRelay(routes: readonly Route[], signal: AbortSignal |
     .finally(() => controller.abort())
 }
 
-type ConnectionNeeds = Pick<SessionOptions, 'tls' | 'sasl'> & { readonly isRelayed: boolean }
+type ConnectionNeeds = Pick<SessionOptions, 'tls' | 'sasl' | 'auth'> & { readonly isRelayed: boolean }
 
-function missingNativeFeature({ tls, sasl, isRelayed }: ConnectionNeeds): string | undefined {
+function missingNativeFeature({ tls, sasl, auth, isRelayed }: ConnectionNeeds): string | undefined {
   if (tls != null) return 'TLS'
-  if (sasl != null) return 'SASL'
+  if (sasl != null || auth?.scheme === 'sasl') return 'SASL'
   return isRelayed ? 'connections through the host' : undefined
 }
 

@@ -13,7 +13,7 @@ import type { Connection } from './connection.ts'
 const MAX_SASL_STEPS = 16
 
 const SASL_HINT =
-  'Check the credentials in the Client section of the JAAS file, and the server log. For DIGEST-MD5, servers of 3.9.6 and later need fips-mode=false.'
+  'Check the user and the password, or the Client section of the JAAS file, and the server log. For DIGEST-MD5, servers of 3.9.6 and later need fips-mode=false.'
 
 /** Sends one request on a connection that carries no other. Throws `server.*`. */
 export async function sendExclusive<T>(
@@ -34,10 +34,19 @@ export async function sendExclusive<T>(
   }
 }
 
+/** Servers reject `sasl` in an addauth request, so such credentials are those of a DIGEST-MD5 exchange. */
+async function loginsOf({ sasl = null, auth = null }: SessionOptions): Promise<Pick<SessionOptions, 'sasl' | 'auth'>> {
+  if (auth?.scheme !== 'sasl') return { sasl, auth }
+  const { digestMd5 } = await import('../sasl/digest-md5.ts')
+  const [user = '', ...passwordParts] = auth.credentials.split(':')
+  return { sasl: digestMd5({ user, password: passwordParts.join(':') }), auth: null }
+}
+
 /** Throws `server.auth-failed`, `server.timeout`, the errors of the mechanism, and the signal's reason. */
 export async function logIn(connection: Connection, options: SessionOptions, signal?: AbortSignal): Promise<void> {
-  const { sasl, auth, timeoutMs } = options
-  if (sasl == null && auth == null) return
+  const { timeoutMs } = options
+  if (options.sasl == null && options.auth == null) return
+  const { sasl, auth } = await loginsOf(options)
   const steps = async (): Promise<void> => {
     if (sasl != null) await saslLogin(connection, sasl)
     if (auth == null) return

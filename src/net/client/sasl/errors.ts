@@ -6,7 +6,7 @@ export function loginFailed(mechanism: string, host: string, why: string, hint: 
 
 /** A server without SASL responds with success and no token. */
 export function saslDisabled(mechanism: string, host: string): ZkopsError {
-  const hint = 'Start the server with a JAAS file that has a Server section, or connect without --jaas.'
+  const hint = 'Start the server with a JAAS file that has a Server section, or connect without a SASL login.'
   return loginFailed(mechanism, host, 'SASL is not enabled on the server', hint)
 }
 
