@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { findingText } from '../render/common/findings.ts'
 import { writeJson } from '../render/common/json-stream.ts'
 import { printable, type Style } from '../render/common/style.ts'
-import { type ChosenTarget, onChosenTarget } from '../support/chosen-target.ts'
+import { type ChosenTarget, onChosenCredentials, onChosenTarget } from '../support/chosen-target.ts'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import { temporaryNameNotes, withArchivePaths } from '../support/extracted-archives.ts'
 import type { Finding, Severity } from '../support/finding.ts'
@@ -41,6 +41,16 @@ const STDERR_FD = 2
 const LOG_LEVELS = ['error', 'warning', 'info'] as const
 /** Output formats that do not escape control characters in data. */
 const RAW_FORMATS = ['csv', 'toolkit', 'prometheus']
+
+/** The errors and refusals that another login may resolve. */
+const DENIAL_CODES = [
+  'input.not-readable',
+  'server.no-auth',
+  'server.session-closed-require-sasl',
+  'server.tls',
+  'refused.permission',
+  'refused.not-authorised',
+]
 
 type OutputFlags = Readonly<{
   'log-level'?: Severity
@@ -170,6 +180,7 @@ export abstract class ZkopsCommand extends Command {
     this.isTextOutput = !this.jsonEnabled() && ['', 'text'].includes(format)
     warnAssumedUtc(output.flags)
     onChosenTarget((target) => this.recordTarget(target, output.flags as OutputFlags))
+    onChosenCredentials((description) => this.noteChoice(description, output.flags as OutputFlags))
     onMemberCopies((copies) => this.copies.push(...copies))
     this.targets.selectMember((output.flags as SelectingFlags).member)
 
@@ -184,9 +195,12 @@ export abstract class ZkopsCommand extends Command {
   /** Tells the user, once, about a target that the command line does not name. */
   private recordTarget(target: ChosenTarget, flags: OutputFlags): void {
     const isFirstTarget = this.chosenTarget === undefined
-    const isSilent = isUnattended(flags) || this.isInShell
-    if (target.isImplicit && isFirstTarget && !isSilent) this.note(`Using ${printable(target.description)}.`)
+    if (target.isImplicit && isFirstTarget) this.noteChoice(target.description, flags)
     this.chosenTarget = target
+  }
+
+  private noteChoice(description: string, flags: OutputFlags): void {
+    if (!isUnattended(flags) && !this.isInShell) this.note(`Using ${printable(description)}.`)
   }
 
   /** The ensemble that the flags select, with its credentials. Throws like `Resolver.live`. */
@@ -294,6 +308,15 @@ export abstract class ZkopsCommand extends Command {
     if (hint !== undefined) this.note(`→ ${printable(hint)}`, 'error')
   }
 
+  /** Prints the same command with the credentials of zkCli.sh, if they may resolve the error or refusal with this code. */
+  protected async suggestLogin(code: string): Promise<void> {
+    if (!DENIAL_CODES.includes(code) || !('host-credentials' in this.ctor.flags)) return
+    const offer = await this.targets.credentialOffer(code === 'server.tls' ? 'tls' : 'login')
+    if (offer === undefined) return
+    const { offerText } = await import('./advice/host-credentials.ts')
+    this.note(`→ ${printable(offerText(offer, this.invocation))}`, 'error')
+  }
+
   /** Says that the result covers only this host, if an address would reach further members. */
   protected noteOtherHosts(): void {
     this.noteCoverage(otherHostsText(this.invocation))
@@ -350,6 +373,7 @@ export abstract class ZkopsCommand extends Command {
     this.sink?.flush()
     writeAll(STDERR_FD, Buffer.from(withArchivePaths(text(this.stderrTerminal.style))))
     this.suggestAccess(json.error.code, error instanceof ZkopsError ? `${error.message} ${error.hint}` : '')
+    await this.suggestLogin(json.error.code)
     return undefined
   }
 

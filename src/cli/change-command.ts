@@ -61,6 +61,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
     if (refused !== null) {
       this.repeatIfUnread((errorStyle) => planText(planResult, errorStyle))
       this.suggestAccess(refused.code, refused.why)
+      await this.suggestLogin(refused.code)
       process.exitCode = ExitCode.Refused
       return flags.execute ? { ...planResult, outcome: 'refused', ...NOTHING_APPLIED } : planResult
     }

@@ -19,6 +19,12 @@ export const ENVIRONMENT: readonly Variable[] = [
     flags: ['auth-user'],
   },
   {
+    name: 'CLIENT_JVMFLAGS',
+    description:
+      'TLS and SASL properties as for zkCli.sh; used with --host-credentials, or if the servers require them',
+    flags: ['host-credentials'],
+  },
+  {
     name: 'ZKOPS_CLIENT',
     description: 'ZooKeeper client for sessions: builtin or native (default: builtin; the canary prefers native)',
     flags: ['auth-user'],

@@ -100,6 +100,7 @@ export default class Shell extends ShellCommand {
 function belongsToOldTarget(flag: string): boolean {
   // The value of -c may be attached to it.
   const selectsServers = isTargetFlag(flag) || flag.startsWith('-c')
-  const hasCredentials = isLoginFlag(flag) || ['--jaas', '--admin-auth-user', '--admin-password-file'].includes(flag)
+  const hasCredentials =
+    isLoginFlag(flag) || ['--jaas', '--host-credentials', '--admin-auth-user', '--admin-password-file'].includes(flag)
   return selectsServers || flag === '--sudo' || hasCredentials
 }

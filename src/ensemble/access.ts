@@ -1,6 +1,11 @@
 /* Loads the credentials and routes of a target in the form that the connection code expects. */
 
-import { isImplicitScheme, type TargetAdmin, type TargetAuth, type TargetSasl } from '../config/inventory/credentials.ts'
+import {
+  isImplicitScheme,
+  type TargetAdmin,
+  type TargetAuth,
+  type TargetSasl,
+} from '../config/inventory/credentials.ts'
 import type { TlsFiles } from '../config/inventory/inventory.ts'
 import type { AdminAccess } from '../net/admin/admin-server.ts'
 import type { SaslMechanism } from '../net/client/types.ts'

@@ -2,13 +2,14 @@
 
 import type { X509Certificate } from 'node:crypto'
 import { getCiphers } from 'node:tls'
+import { readCredentialFile } from '../config/client/read-file.ts'
 import type { JavaTls, StoreFile } from '../config/client/settings.ts'
 import { openKey } from '../config/files/open-key.ts'
 import { openStore } from '../config/files/open-store.ts'
 import { isJks } from '../formats/keystore/jks.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { LIMITS, readBounded } from '../support/limits.ts'
+import { LIMITS } from '../support/limits.ts'
 import { sha256 } from '../support/sha256.ts'
 import { quoted } from '../support/shell-words.ts'
 
@@ -31,7 +32,7 @@ export function readJavaTls(tls: JavaTls): TlsMaterial {
 const storeCache = new WeakMap<StoreFile, { readonly hash: string; readonly material: TlsMaterial }>()
 
 function readStore(store: StoreFile, role: Role): TlsMaterial {
-  const bytes = readBytes(store, role)
+  const bytes = storeBytes(store, role)
   const hash = sha256(bytes)
   const cachedStore = storeCache.get(store)
   if (cachedStore?.hash === hash) return cachedStore.material
@@ -40,12 +41,14 @@ function readStore(store: StoreFile, role: Role): TlsMaterial {
   return material
 }
 
-function readBytes({ file, source }: StoreFile, role: Role): Buffer {
+/** Throws `input.*`. */
+export function storeBytes({ file, source, memberFiles }: StoreFile, role: Role): Buffer {
   try {
-    return readBounded(file, LIMITS.certificate)
+    return readCredentialFile(file, LIMITS.certificate, memberFiles)
   } catch (error) {
     if (!(error instanceof ZkopsError)) throw error
-    const hint = `Check zookeeper.ssl.${role}Store.location in ${source}.`
+    const memberHint = memberFiles?.contents.has(file) ? error.hint : undefined
+    const hint = memberHint ?? `Check zookeeper.ssl.${role}Store.location in ${source}.`
     throw new ZkopsError(error.code, `cannot read the ${role} store: ${error.message}`, { file, hint })
   }
 }

@@ -5,8 +5,11 @@ import { clientAddress } from './client-address.ts'
 import type { Target } from './inventory/target.ts'
 
 /** The flags that select one member. `--connect` bypasses the inventory, so the credentials are passed as flags. */
-export function memberFlags({ auth, tls, sasl, clientConfig }: Target, address: MemberAddress): string {
-  return Object.entries({
+export function memberFlags(
+  { auth, tls, sasl, clientConfig, hostCredentials, given }: Target,
+  address: MemberAddress,
+): string {
+  const flags = Object.entries({
     connect: clientAddress(address, tls !== null),
     'auth-user': auth && printedUser(auth.user, auth.scheme),
     'auth-scheme': auth?.scheme === 'digest' ? null : auth?.scheme,
@@ -16,8 +19,9 @@ export function memberFlags({ auth, tls, sasl, clientConfig }: Target, address: 
     'tls-key': tls?.key,
     'tls-servername': tls?.servername,
     'client-config': clientConfig,
-    jaas: sasl?.file,
+    jaas: hostCredentials && sasl?.memberFiles ? given.jaas : sasl?.file,
   })
     .map(([name, value]) => (value == null ? '' : ` --${name} ${quoted(value)}`))
     .join('')
+  return hostCredentials === undefined ? flags : `${flags} --host-credentials`
 }

@@ -15,11 +15,18 @@ const KEYTAB_MAGICS = ['0501', '0502']
 
 /** Throws `input.*`. */
 export async function saslMechanism(
-  { file, section, ...service }: TargetSasl,
+  { file, section, memberFiles, isImplicit, ...service }: TargetSasl,
   timeoutMs: number,
 ): Promise<SaslMechanism> {
-  const login = readJaasLogin(file, section)
-  if (login.mechanism === 'DIGEST-MD5') return digestMd5(login)
+  const login = readJaasLogin(file, section, memberFiles)
+  if (login.mechanism === 'DIGEST-MD5') return { ...digestMd5(login), isImplicit }
+  // The Kerberos library takes only files, and a member's keytab must not be stored on this machine.
+  if (memberFiles?.contents.has(file) && !memberFiles.host.isLocal) {
+    const message = `${file} on ${memberFiles.host.name} has a Kerberos login, which works only on that host`
+    throw new ZkopsError('input.malformed', message, {
+      hint: 'Run zkops on that host, or pass --jaas with a file of this machine that names your keytab or ticket cache.',
+    })
+  }
   const { principal, ticketCache } = login
   const defaultKeytab = process.env.KRB5_KTNAME?.replace(/^FILE:/, '') ?? '/etc/krb5.keytab'
   const path = login.keytab === null ? null : resolve(resolveFrom(file, login.keytab.path ?? defaultKeytab))
@@ -31,7 +38,7 @@ export async function saslMechanism(
   const source = useCache
     ? { keytab: null, ticketCache: ticketCache?.name ?? null }
     : { keytab: path, ticketCache: null }
-  return gssapi({ ...service, principal, ...source }, timeoutMs * KDC_SHARE)
+  return { ...gssapi({ ...service, principal, ...source }, timeoutMs * KDC_SHARE), isImplicit }
 }
 
 /** The Kerberos library reports a missing or invalid keytab only as missing credentials. */

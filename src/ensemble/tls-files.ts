@@ -1,11 +1,12 @@
 /* Reads the files of the TLS flags. A file that cannot be used is an input error, not a failure of the servers. */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { readCredentialFile } from '../config/client/read-file.ts'
 import type { TlsFiles } from '../config/inventory/inventory.ts'
 import { isJks } from '../formats/keystore/jks.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { LIMITS, readBounded } from '../support/limits.ts'
+import { LIMITS } from '../support/limits.ts'
 import { readJavaTls } from './java-tls.ts'
 
 interface Pem<T> {
@@ -20,9 +21,9 @@ const DER_SEQUENCE = 0x30
 /** Throws `input.*`. */
 export function readTlsFiles(files: TlsFiles): TlsMaterial {
   const certificate = (bytes: Buffer) => new X509Certificate(bytes)
-  const ca = readPem(files.ca, 'CA certificate', certificate)
-  const cert = readPem(files.cert, 'client certificate', certificate)
-  const key = readPem(files.key, 'private key', (bytes) => createPrivateKey(bytes))
+  const ca = readPem(files, 'ca', 'CA certificate', certificate)
+  const cert = readPem(files, 'cert', 'client certificate', certificate)
+  const key = readPem(files, 'key', 'private key', (bytes) => createPrivateKey(bytes))
   if (cert !== undefined && key !== undefined && !cert.parsed.checkPrivateKey(key.parsed)) {
     throw new ZkopsError('input.tls', `the private key ${files.key} does not match the certificate ${files.cert}`, {
       hint: 'Pass a matching pair with --tls-cert and --tls-key. The client certificate must be the first in its file.',
@@ -48,9 +49,15 @@ function binaryFormatOf(bytes: Buffer): string | undefined {
   return bytes[0] === DER_SEQUENCE ? 'PKCS12 or DER' : undefined
 }
 
-function readPem<T>(file: string | null, what: string, parse: (bytes: Buffer) => T): Pem<T> | undefined {
+function readPem<T>(
+  files: TlsFiles,
+  field: 'ca' | 'cert' | 'key',
+  what: string,
+  parse: (bytes: Buffer) => T,
+): Pem<T> | undefined {
+  const file = files[field]
   if (file === null) return undefined
-  const bytes = readBounded(file, LIMITS.certificate)
+  const bytes = readCredentialFile(file, LIMITS.certificate, files.memberFiles)
   const invalid = (why: string, hint: string) =>
     new ZkopsError('input.tls', `cannot use ${file} as the TLS ${what}: ${why}`, { file, hint })
   if (!bytes.includes('-----BEGIN ')) {

@@ -21,7 +21,7 @@ export async function verifyLogins(members: readonly ObservedMember[], options: 
       hint: 'Check --admin-auth-user, --admin-auth-scheme and the password.',
     })
   }
-  if (sasl == null) return
+  if (sasl == null || sasl.isImplicit) return
   const serving = members.filter((member) => acceptsWrites(stateOf(member)))
   let problem = 'no member accepts sessions'
   for (const member of serving.slice(0, MAX_ATTEMPTS)) {

@@ -196,6 +196,10 @@ const ENSEMBLE = {
     backup: { ...BACKUP, description: 'Backup repository of the ensemble.' },
     jaas: { ...PATH, description: 'JAAS file for a SASL login with DIGEST-MD5 or Kerberos.' },
     clientConfig: { ...PATH, description: 'Java client properties with TLS and SASL settings.' },
+    hostCredentials: {
+      type: 'boolean',
+      description: "Use the TLS settings and the SASL login that a member's launcher gives to zkCli.sh.",
+    },
     admin: { ...ADMIN, description: 'TLS and authentication settings for the AdminServer.' },
     timeout: {
       type: 'string',

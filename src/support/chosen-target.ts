@@ -17,6 +17,17 @@ export function onChosenTarget(next: typeof listener): void {
   listener = next
 }
 
+let credentialsListener: ((description: string) => void) | undefined
+
+export function onChosenCredentials(next: typeof credentialsListener): void {
+  credentialsListener = next
+}
+
+/** For credentials that the command line does not name. `description` is a noun phrase. */
+export function reportChosenCredentials(description: string): void {
+  credentialsListener?.(description)
+}
+
 export function reportChosenTarget(chosen: ChosenTarget): void {
   listener?.(chosen)
 }

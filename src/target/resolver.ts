@@ -11,7 +11,9 @@
  * The readers are imported on first use, because most offline commands need no target.
  */
 
+import type { CredentialGap } from '../config/inventory/host-credentials.ts'
 import type { FoundTarget, LazyTarget, LiveOptions, TargetHosts } from '../config/inventory/target.ts'
+import type { CredentialOffer } from '../ensemble/credentials/offer.ts'
 import type { Discovery } from '../ensemble/discovery/model.ts'
 import { type SearchContext, searchContext } from '../ensemble/inventory/search-context.ts'
 import { parseHostAddress } from '../support/host-address.ts'
@@ -29,6 +31,7 @@ export class Resolver {
   #chosenOptions: LiveOptions = {}
   #selection: Selection | undefined
   #member: number | undefined
+  #lastLive: { readonly base: FoundBase['base']; readonly target: FoundTarget['target'] } | undefined
 
   constructor(search?: SearchContext) {
     this.#givenSearch = search
@@ -71,7 +74,18 @@ export class Resolver {
   async live(options: LiveOptions): Promise<FoundTarget> {
     const { completeTarget } = await import('./complete.ts')
     const foundBase = await this.#choose(options)
-    return once(this.#targets, JSON.stringify(options), () => completeTarget(foundBase, options, this.search))
+    const found = await once(this.#targets, JSON.stringify(options), () =>
+      completeTarget(foundBase, options, this.search),
+    )
+    this.#lastLive = { base: foundBase.base, target: found.target }
+    return found
+  }
+
+  /** What --host-credentials would add to the live target that the command asked for last. Undefined if nothing. */
+  async credentialOffer(gap: CredentialGap): Promise<CredentialOffer | undefined> {
+    if (this.#lastLive === undefined) return undefined
+    const { credentialOffer } = await import('../ensemble/credentials/offer.ts')
+    return credentialOffer(gap, this.#lastLive.base, this.#lastLive.target, this.search.environment)
   }
 
   /** The target without its credentials, for work that needs no client port. Throws like `live`. */

@@ -64,10 +64,14 @@ const DISCOVERY = /^ensemble\/discovery\/(discover|ask|this-host|ssh|pods|contai
 test('only the CLI frame resolves a target, and nothing else searches for one', () => {
   const outsideResolver = imports.filter(({ from }) => !RESOLVER.test(from) && !from.startsWith('ensemble/discovery/'))
   expect(named(outsideResolver.filter(({ from, to }) => RESOLVER.test(to) && layerOf(from) !== 'cli'))).toEqual([])
-  // The exceptions act on no target: a hint for a missing file, the file that `init` writes, and the completion of names.
-  expect(outsideResolver.filter(({ to }) => DISCOVERY.test(to)).map(({ from }) => from)).toEqual([
-    'input/missing-file.ts',
-  ])
+  // The exceptions act on no target: the login of this host's zkCli.sh, a hint for a missing file, the file that `init`
+  // writes, and the completion of names.
+  expect(
+    outsideResolver
+      .filter(({ to }) => DISCOVERY.test(to))
+      .map(({ from }) => from)
+      .sort(),
+  ).toEqual(['ensemble/credentials/host.ts', 'input/missing-file.ts'])
   expect(
     files.filter((file) => !RESOLVER.test(file) && /(?<!function )findInventory\(/.test(read(file))).sort(),
   ).toEqual(['operations/config/inventory/init.ts', 'operations/meta/complete/answers.ts'])

@@ -115,6 +115,12 @@ test.each(DIGEST_SETUPS.slice(0, FULL ? undefined : 1))('DIGEST-MD5 on %s', asyn
     /the chroot \/kafka does not exist.*znode ls \/ --connect localhost:\d+ --jaas/,
   )
   expect(succeeded(await ensemble.zkops(['znode', 'ls', '/'], { jaas }))).toContain('zookeeper')
+  const byName = ['--auth-user', 'ops', '--auth-scheme', 'sasl']
+  succeeded(await ensemble.zkops(['znode', 'ls', '/', ...byName], {}, { ZKOPS_PASSWORD: PASSWORD }))
+  failed(await ensemble.zkops(['status', ...byName], {}, { ZKOPS_PASSWORD: 'wrong-password' }), 4, /DIGEST-MD5 login/)
+  const exported = { CLIENT_JVMFLAGS: `-Djava.security.auth.login.config=${jaas}` }
+  const byPort = ['znode', 'ls', '/', '--connect', ensemble.connect, '--timeout', '30s']
+  succeeded(await ensemble.zkops(byPort, {}, exported))
   await operate(files, ensemble, ['--jaas', jaas], version)
   if (version.startsWith('3.4')) return
   const unprivileged = await ensemble.zkops([
@@ -170,6 +176,8 @@ test('mutual TLS without a plaintext port, with the stores of keytool', async ()
   })
   const list = (flags: readonly string[]): Promise<CliResult> => ensemble.zkops(['znode', 'ls', '/', ...flags])
   expect(succeeded(await list(kafka))).toContain('zookeeper')
+  const certs = await ensemble.zkops(['health', 'certs', '--connect', ensemble.connect, '--timeout', '30s'])
+  expect(certs.stdout).toContain('1 of 1 ports present certificates')
   failed(await list(properties('a', jks)), 3, /the private key has another password/)
   failed(
     await list(properties('b', [...jks, 'ssl.truststore.password=wrong-password'])),

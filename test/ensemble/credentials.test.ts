@@ -201,13 +201,10 @@ test('an AdminServer login needs a user and a password, unless the connection id
   )
 })
 
-test('a zoo.cfg with only a secureClientPort needs TLS settings', async () => {
+test('a zoo.cfg with only a secureClientPort implies TLS', async () => {
   const config = write('dataDir=/d\nsecureClientPort=2281\nsecureClientPortAddress=10.0.0.1\n', 'zoo.cfg')
   expect((await find({ config, tlsCa: 'ca.pem' })).connect).toEqual([{ host: '10.0.0.1', port: 2281 }])
-  await expect(find({ config })).rejects.toMatchObject({
-    code: 'usage',
-    hint: expect.stringContaining('--client-config'),
-  })
+  expect(await find({ config })).toMatchObject({ connect: [{ port: 2281 }], tls: { ca: null } })
 })
 
 test('with TLS settings, a session never uses plaintext', () => {

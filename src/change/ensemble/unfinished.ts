@@ -59,8 +59,7 @@ const FILE_FLAG = /^--(inventory|config|jaas|(admin-)?(password-file|client-conf
 /** Makes file names absolute, so that the flags work in any directory. */
 export function portableFlags(flags: string): string {
   const { words } = shellWords(flags)
-  // The words alternate between a flag and its value.
-  const isFileName = (i: number): boolean => i % 2 === 1 && FILE_FLAG.test(words[i - 1]!)
+  const isFileName = (i: number): boolean => FILE_FLAG.test(words[i - 1] ?? '')
   return words.map((word, i) => ` ${quoted(isFileName(i) ? resolve(word) : word)}`).join('')
 }
 

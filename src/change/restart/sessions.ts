@@ -7,6 +7,7 @@ import { accessOf } from '../../ensemble/access.ts'
 import { answeringAddresses } from '../../ensemble/client-address.ts'
 import { holdSession } from '../../ensemble/held-session.ts'
 import { authOf, type SessionAccess } from '../../ensemble/session.ts'
+import { isLoginFailure } from '../../net/client/sasl/errors.ts'
 import { type Session, withSession } from '../../net/client/session.ts'
 import type { OpenSession } from '../../net/client/types.ts'
 import { noClientPort, sessionEndpoint } from '../../net/observe/source.ts'
@@ -38,7 +39,12 @@ export async function lockSession(env: RestartEnv): Promise<OpenSession> {
   const access = await rollAccess(env)
   const connect = answeringAddresses(members, access.tls !== null).join(',')
   if (connect === '') throw new ZkopsError('server.no-port', 'no member responds')
-  return holdSession({ connect, ...access, sessionTimeoutMs: SESSION_MS, signal: env.signal }, LOCK_PATH)
+  const options = { connect, ...access, sessionTimeoutMs: SESSION_MS, signal: env.signal }
+  return holdSession(options, LOCK_PATH).catch((error) => {
+    // A login that the user has not asked for must not stop a change that works without one.
+    if (!access.sasl?.isImplicit || !isLoginFailure(error)) throw error
+    return holdSession({ ...options, sasl: null }, LOCK_PATH)
+  })
 }
 
 /** Returns a refusal if another change holds the lock. That change may be the reason why other checks failed. */

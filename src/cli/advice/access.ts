@@ -73,7 +73,7 @@ function wayToRoot(invocation: Invocation): Way | undefined {
   return { instruction: "check the permissions of the user as whom zkops runs on the server's host" }
 }
 
-function asRoot(flags: readonly string[], invocation: Invocation): string {
+export function asRoot(flags: readonly string[], invocation: Invocation): string {
   if (!invocation.lacksRoot) return lineWith(flags, invocation)
   if (invocation.takesSudo) return lineWith([...flags, '--sudo'], { ...invocation, program: 'zkops' })
   return lineWith(flags, { ...invocation, program: 'sudo zkops' })

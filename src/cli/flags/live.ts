@@ -25,6 +25,10 @@ const JAVA_CLIENT = {
     "Java client properties with TLS stores and SASL settings, in ZooKeeper's or Kafka's spelling.",
     '<file>',
   ),
+  'host-credentials': Flags.boolean({
+    summary: "Use the TLS settings and SASL login of zkCli.sh: CLIENT_JVMFLAGS, exported or in a member's java.env.",
+    ...CONNECTION,
+  }),
 }
 
 /** The JAAS, client properties and TLS flags, which supply credentials from files. */
@@ -35,7 +39,10 @@ export const LOGIN = {
     'User to authenticate as. The password comes from --password-file, ZKOPS_PASSWORD or a prompt.',
     '<user>',
   ),
-  'auth-scheme': flag('Authentication scheme for --auth-user, such as sasl for DIGEST-MD5 (default: digest).', '<scheme>'),
+  'auth-scheme': flag(
+    'Authentication scheme for --auth-user, such as sasl for DIGEST-MD5 (default: digest).',
+    '<scheme>',
+  ),
   'password-file': flag('File whose first line is the password.', '<file>'),
 }
 
@@ -120,6 +127,7 @@ export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
 export function credentialFileOptions(flags: Pick<LiveFlags, keyof typeof CREDENTIAL_FILES>) {
   return {
     jaas: flags.jaas,
+    hostCredentials: flags['host-credentials'],
     clientConfig: flags['client-config'],
     tlsCa: flags['tls-ca'],
     tlsCert: flags['tls-cert'],

@@ -1,18 +1,21 @@
 /* Reads client properties and JAAS files. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { decodeText, LIMITS, readBounded, readTextFile } from '../../support/limits.ts'
+import { decodeText, LIMITS } from '../../support/limits.ts'
 import { homeDirectory, userName } from '../../support/user.ts'
+import { parseJaas } from '../java/jaas.ts'
 import { escapeNonAscii } from '../java/properties.ts'
 import { type JaasLogin, jaasLogin } from './jaas-login.ts'
 import { parseClientConfig } from './properties.ts'
-import type { ClientConfig } from './settings.ts'
+import { readCredentialFile } from './read-file.ts'
+import type { ClientConfig, JavaTls, MemberFiles } from './settings.ts'
 
 const pipes = new Map<string, Buffer>()
 
 /** A secret may come from a pipe, which can be read only once. */
-function readSettings(file: string): Buffer {
-  const bytes = pipes.get(file) ?? readBounded(file, LIMITS.clientSettings)
+function readSettings(file: string, memberFiles: MemberFiles | undefined): Buffer {
+  if (memberFiles?.contents.has(file)) return readCredentialFile(file, LIMITS.clientSettings, memberFiles)
+  const bytes = pipes.get(file) ?? readCredentialFile(file, LIMITS.clientSettings)
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) pipes.set(file, bytes)
   return bytes
 }
@@ -24,20 +27,39 @@ export function resolveFrom(file: string, path: string): string {
 }
 
 /** Throws `input.*`. */
-export function readClientConfig(file: string): ClientConfig {
-  const bytes = readSettings(file)
+export function readClientConfig(file: string, memberFiles?: MemberFiles): ClientConfig {
+  const bytes = readSettings(file, memberFiles)
+  const isOnMember = memberFiles?.contents.has(file) === true
   const hasByteOrderMark = /^(efbbbf|fffe|feff)/.test(bytes.toString('hex', 0, 3))
   const isUtf16 = bytes.subarray(0, 2).includes(0)
   const latin1 = hasByteOrderMark || isUtf16 ? Buffer.from(escapeNonAscii(decodeText(bytes, file))) : bytes
   return parseClientConfig(latin1, {
     file,
-    resolvePath: (path) => resolveFrom(file, path),
-    readPassword: (path) => readTextFile(path, LIMITS.password).replace(/\r?\n$/, ''),
+    resolvePath: (path) => (isOnMember ? resolve(dirname(file), path) : resolveFrom(file, path)),
+    readPassword: (path) => readPasswordFile(path, memberFiles),
+    memberFiles,
   })
 }
 
+/** The password of a store. Throws `input.*`. */
+export function readPasswordFile(file: string, memberFiles: MemberFiles | undefined): string {
+  return decodeText(readCredentialFile(file, LIMITS.password, memberFiles), file).replace(/\r?\n$/, '')
+}
+
+/** The stores and their password files. */
+export function storePaths(tls: JavaTls | null): readonly string[] {
+  const stores = [tls?.keyStore, tls?.trustStore]
+  return stores.flatMap((store) => [store?.file, store?.passwordFile]).flatMap((path) => path ?? [])
+}
+
+/** An invalid file counts as having the section, so that reading the login reports its fault. Throws `input.*`. */
+export function hasJaasSection(file: string, section: string, memberFiles: MemberFiles | undefined): boolean {
+  const parsed = parseJaas(decodeText(readSettings(file, memberFiles), file))
+  return 'error' in parsed || parsed.sections.has(section)
+}
+
 /** Throws `input.*`. */
-export function readJaasLogin(file: string, section: string): JaasLogin {
+export function readJaasLogin(file: string, section: string, memberFiles?: MemberFiles): JaasLogin {
   const properties = new Map([
     ['user.home', homeDirectory()],
     ['user.name', process.env.USER ?? userName()],
@@ -45,5 +67,5 @@ export function readJaasLogin(file: string, section: string): JaasLogin {
     ['file.separator', '/'],
     ['/', '/'],
   ])
-  return jaasLogin(decodeText(readSettings(file), file), { file, section, properties })
+  return jaasLogin(decodeText(readSettings(file, memberFiles), file), { file, section, properties })
 }

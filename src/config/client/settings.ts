@@ -1,7 +1,18 @@
 /* The TLS and SASL settings of a Java client. */
 
+import type { ZkopsError } from '../../support/errors.ts'
+
+/** The files of a login that were read on a member's host. They exist only in memory. */
+export interface MemberFiles {
+  readonly host: { readonly name: string; readonly isLocal: boolean }
+  /** The content of each file, or why it cannot be used. A path without an entry is one of this machine. */
+  readonly contents: ReadonlyMap<string, Buffer | ZkopsError>
+}
+
 export interface StoreFile {
   readonly file: string
+  readonly passwordFile: string | null
+  readonly memberFiles?: MemberFiles | undefined
   /** These are functions so that secrets are never serialized. They return null if unset, and throw `input.*`. */
   readonly password: () => string | null
   readonly keyPassword: () => string | null

@@ -60,6 +60,8 @@ function storeOf(properties: Properties, name: 'keyStore' | 'trustStore'): Store
   if (file === null) return null
   return {
     file,
+    passwordFile,
+    memberFiles: properties.source.memberFiles,
     source: properties.source.file,
     password: () => (passwordFile === null ? password : properties.source.readPassword(passwordFile)),
     keyPassword: () => keyPassword,

@@ -4,11 +4,13 @@
 
 import { ZkopsError } from '../../support/errors.ts'
 import { parseProperties } from '../java/properties.ts'
+import type { MemberFiles } from './settings.ts'
 
 export interface PropertiesSource {
   readonly file: string
   readonly resolvePath: (path: string) => string
   readonly readPassword: (file: string) => string
+  readonly memberFiles?: MemberFiles | undefined
 }
 
 /** Typed access to the properties. Where a method takes several spellings of a key, the first one that is set wins. */

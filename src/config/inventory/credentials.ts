@@ -1,13 +1,13 @@
 /* Resolves credentials from flags, the environment, client properties and the inventory, in order of precedence. */
 import { ZkopsError } from '../../support/errors.ts'
-import { type ClientConfig, DEFAULT_SASL, type SaslSettings } from '../client/settings.ts'
+import { type ClientConfig, DEFAULT_SASL, type MemberFiles, type SaslSettings } from '../client/settings.ts'
 import type { InventoryAuth, InventoryEnsemble, TlsFiles } from './inventory.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
 export type PasswordSource =
   | { readonly kind: 'environment'; readonly variable: string }
-  | { readonly kind: 'file'; readonly file: string }
+  | { readonly kind: 'file'; readonly file: string; readonly memberFiles?: MemberFiles | undefined }
   | { readonly kind: 'prompt' }
   | { readonly kind: 'entered'; readonly read: () => string }
 
@@ -20,6 +20,9 @@ export interface TargetAuth {
 export interface TargetSasl extends SaslSettings {
   /** The JAAS file. It is read only when a server is contacted. */
   readonly file: string
+  readonly memberFiles?: MemberFiles | undefined
+  /** The login is that of zkCli.sh, and the user has not asked for it. */
+  readonly isImplicit?: boolean | undefined
 }
 
 export interface TargetAdmin {
@@ -33,6 +36,8 @@ export interface Credentials {
   readonly tls: TlsFiles | null
   readonly sasl?: TargetSasl | undefined
   readonly admin?: TargetAdmin | undefined
+  /** Why the settings of zkCli.sh are in use, if they are. */
+  readonly hostCredentials?: 'asked' | 'needed' | undefined
 }
 
 /** The credential flags for either the client port or the AdminServer port. */
@@ -58,6 +63,16 @@ export interface CredentialOptions extends PortOptions {
 export interface ClientConfigs {
   readonly client?: ClientConfig | undefined
   readonly admin?: ClientConfig | undefined
+  /** The files of the client port's flags that were read through the address. */
+  readonly memberFiles?: MemberFiles | undefined
+  /** The part of the settings of zkCli.sh that no flag and no inventory overrides. */
+  readonly host?: HostConfig | undefined
+}
+
+interface HostConfig {
+  readonly config: ClientConfig
+  readonly memberFiles: MemberFiles | undefined
+  readonly isImplicit: boolean
 }
 
 export type StoredCredentials = Pick<
@@ -79,24 +94,38 @@ export function credentialsOf(
   inventory: StoredCredentials,
   options: CredentialOptions,
   environment: Environment,
-  { client, admin }: ClientConfigs,
+  configs: ClientConfigs,
 ): Credentials {
-  const jaasFile = options.jaas ?? inventory.jaas ?? client?.jaas ?? undefined
-  // Null if the properties file switches SASL off with zookeeper.sasl.client=false.
-  const saslSettings = client === undefined ? DEFAULT_SASL : client.sasl
+  const { client, admin, memberFiles, host } = configs
+  const tls = tlsOf(inventory.tls, options, client?.tls ? client : host?.config, CLIENT_PORT)
   const adminTls = tlsOf(inventory.admin?.tls ?? null, options.admin ?? {}, admin, ADMIN_PORT)
   const adminAuth = authOf(inventory.admin?.auth ?? null, options.admin ?? {}, environment, ADMIN_PORT)
   const { auth, sasl } = withOneSaslLogin(
-    authOf(inventory.auth, options, environment, CLIENT_PORT),
-    jaasFile === undefined || saslSettings === null ? undefined : { ...saslSettings, file: jaasFile },
+    withMemberFiles(authOf(inventory.auth, options, environment, CLIENT_PORT), memberFiles),
+    saslOf(options.jaas ?? inventory.jaas, configs),
     options,
   )
   return {
-    tls: tlsOf(inventory.tls, options, client, CLIENT_PORT),
+    tls: tls && memberFiles ? { ...tls, memberFiles } : tls,
     auth,
     sasl,
     admin: adminTls === null && adminAuth === null ? undefined : { tls: adminTls, auth: adminAuth },
+    hostCredentials: host && (host.isImplicit ? 'needed' : 'asked'),
   }
+}
+
+function withMemberFiles(auth: TargetAuth | null, memberFiles: MemberFiles | undefined): TargetAuth | null {
+  return memberFiles && auth?.password.kind === 'file' ? { ...auth, password: { ...auth.password, memberFiles } } : auth
+}
+
+function saslOf(jaas: string | undefined, { client, memberFiles, host }: ClientConfigs): TargetSasl | undefined {
+  if (host?.config.jaas && host.config.sasl) {
+    return { ...host.config.sasl, file: host.config.jaas, memberFiles: host.memberFiles, isImplicit: host.isImplicit }
+  }
+  const file = jaas ?? client?.jaas ?? undefined
+  // Null if the properties file switches SASL off with zookeeper.sasl.client=false.
+  const settings = client === undefined ? DEFAULT_SASL : client.sasl
+  return file === undefined || settings === null ? undefined : { ...settings, file, memberFiles }
 }
 
 /** A connection has one SASL login. A name with a password replaces a JAAS file, unless only that file is a flag. */

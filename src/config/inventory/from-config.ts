@@ -7,6 +7,7 @@ import { type Member, memberId, settingOf } from '../member.ts'
 import { hostKind } from '../topology.ts'
 import { NO_TARGET_SETTINGS, type TargetBase } from './build-target.ts'
 import type { Address } from './connect.ts'
+import { requiredSchemesOf } from './host-credentials.ts'
 import { DEFAULT_PORTS, serverOf } from './inventory.ts'
 import { clientAddresses, type TargetServer } from './target.ts'
 
@@ -122,6 +123,7 @@ export function baseOfConfig(member: Member): TargetBase {
     guessed: idsWithGuessedPort,
     connect,
     secureConnect,
+    requiredSchemes: requiredSchemesOf(member),
     chroot: null,
     ...NO_TARGET_SETTINGS,
   }

@@ -4,7 +4,7 @@
  */
 
 import { durationMs } from '../../support/duration.ts'
-import type { JavaTls } from '../client/settings.ts'
+import type { JavaTls, MemberFiles } from '../client/settings.ts'
 import { type Pod, podOf } from './pod.ts'
 
 export const DEFAULT_PORTS = { quorum: 2888, election: 3888, client: 2181 } as const
@@ -90,6 +90,7 @@ export interface TlsFiles {
   readonly servername: string | null
   /** The settings of a client properties file. The PEM files take precedence over its stores. */
   readonly java?: JavaTls
+  readonly memberFiles?: MemberFiles | undefined
 }
 
 export interface InventoryAdmin {
@@ -156,6 +157,7 @@ export interface RawEnsemble extends Raw<RawServerDefaults>, RawCredentials {
   readonly connect?: string
   readonly servers?: readonly RawServer[]
   readonly jaas?: string
+  readonly hostCredentials?: boolean
   readonly admin?: RawCredentials
   readonly backup?: InventoryBackup
   readonly timeout?: string
@@ -163,7 +165,7 @@ export interface RawEnsemble extends Raw<RawServerDefaults>, RawCredentials {
 }
 
 export function inventoryEnsemble(name: string, raw: RawEnsemble): InventoryEnsemble {
-  const { zookeeper, connect, servers, jaas, admin, timeout, thresholds } = raw
+  const { zookeeper, connect, servers, jaas, hostCredentials, admin, timeout, thresholds } = raw
   return {
     name,
     zookeeper: zookeeper === undefined ? null : String(zookeeper),
@@ -171,6 +173,7 @@ export function inventoryEnsemble(name: string, raw: RawEnsemble): InventoryEnse
     servers: (servers ?? []).map((server) => ({ ...serverOf(server, raw), ...podFields(server, raw, name) })),
     ...portCredentials(raw),
     jaas,
+    hostCredentials,
     admin: admin === undefined ? undefined : portCredentials(admin),
     timeoutMs: timeout === undefined ? null : durationMs(timeout)!,
     thresholds: thresholds ?? {},

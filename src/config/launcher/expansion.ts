@@ -1,5 +1,5 @@
 /* Shell word expansion that records where each part of a value was written and whether it is known. */
-import type { ParameterExpansionPart, Word, WordPart } from 'unbash'
+import type { ParameterExpansionPart, ParsedScript, Word, WordPart } from 'unbash'
 
 export interface SourceLine {
   readonly file: string
@@ -21,6 +21,8 @@ export interface Scope {
   /** Returns null for an unset variable, and undefined for one that may come from the environment. */
   get(name: string): ShellValue | null | undefined
   set(name: string, value: ShellValue): void
+  /** Undefined if the content is unknown. */
+  readFile(path: string): string | undefined
 }
 
 /** Returns the text of a value, or undefined if any part of it is uncertain. */
@@ -46,11 +48,24 @@ function expandPart(part: WordPart, scope: Scope): ShellValue {
   if ('value' in part) return [{ ...scope.at, kind: 'literal', text: part.value }]
   if (part.type === 'DoubleQuoted') return part.parts.flatMap((child) => expandPart(child, scope))
   if (part.type === 'ParameterExpansion') return expandParameter(part, scope) ?? opaqueValue
+  if (part.type === 'CommandExpansion') return expandFileContent(part.script, scope) ?? opaqueValue
   if (part.type !== 'SimpleExpansion') return opaqueValue
   const value = scope.get(part.text.slice('$'.length))
   // An unset variable (null) expands to nothing. One that may come from the environment (undefined) is opaque.
   if (isUnset(value)) return []
   return value ?? opaqueValue
+}
+
+/** Evaluates `$(cat FILE)`, with which scripts read a password. Undefined for any other command. */
+function expandFileContent(script: ParsedScript | undefined, scope: Scope): ShellValue | undefined {
+  const [statement, ...otherStatements] = script?.commands ?? []
+  const command = statement?.command
+  if (command?.type !== 'Command' || command.name?.value !== 'cat' || otherStatements.length > 0) return undefined
+  const [argument, ...otherArguments] = command.args
+  if (argument?.type !== 'Word' || otherArguments.length > 0) return undefined
+  const path = literalText(expand(argument, scope))
+  const text = path?.startsWith('/') ? scope.readFile(path) : undefined
+  return text === undefined ? undefined : [{ ...scope.at, kind: 'literal', text: text.replace(/\n+$/, '') }]
 }
 
 const isUnset = (value: ShellValue | null | undefined): value is null => value === null

@@ -20,6 +20,8 @@ export interface Diagnostic extends SourceLine {
 
 /** Limits the total characters copied by expansions, because a variable can double in size on every line. */
 const EXPANSION_BUDGET = 2 ** 20
+/** Files may include each other in a loop. */
+const MAX_INCLUDES = 20
 const OPAQUE_COMMANDS = ['.', 'source', 'eval', 'read', 'mapfile', 'let']
 
 /** Whether a statement always runs, or only under a condition. */
@@ -39,13 +41,19 @@ export class Shell {
   #lines = new Uint32Array()
   /** Whether a `return` or `exit` has ended the current file. After a conditional one, nothing is certain to run. */
   #returned: 'no' | 'maybe' | 'yes' = 'no'
+  #includes = 0
+  readonly #readFile: Scope['readFile']
 
-  /** The variables in `unset` are assumed not to be inherited from the environment. */
-  constructor(unset: readonly string[]) {
+  /**
+   * The variables in `unset` are assumed not to be inherited from the environment. `readFile` supplies the files that a
+   * script includes or reads by their absolute paths.
+   */
+  constructor(unset: readonly string[], readFile: Scope['readFile'] = () => undefined) {
+    this.#readFile = readFile
     for (const name of unset) this.variables.set(name, null)
   }
 
-  source({ file, text }: ShellFile): void {
+  source({ file, text }: ShellFile, execution: Execution = 'always'): void {
     if (text === null || text.length > LIMITS.launcherEnvironment.bytes) {
       this.unknown.push({ file, line: 1, message: 'the file is unreadable or exceeds 1 MiB' })
       return
@@ -57,7 +65,7 @@ export class Shell {
     const error = errors?.[0]
     // The shell stops reading a sourced file at the first syntax error.
     for (const statement of commands) {
-      if (error === undefined || statement.end < error.pos) this.#run(statement, 'always')
+      if (error === undefined || statement.end < error.pos) this.#run(statement, execution)
     }
     if (error !== undefined) this.syntaxErrors.push({ ...this.#at(error), message: 'shell syntax error' })
   }
@@ -118,6 +126,10 @@ export class Shell {
       case ':':
         for (const word of words) expand(word, this.#scope(at, execution))
         break
+      case '.':
+      case 'source':
+        if (!this.#include(words[0], at, execution)) this.#unevaluatedCommand(name, words, at)
+        break
       case 'return':
       case 'exit':
         this.#returned = execution === 'always' ? 'yes' : 'maybe'
@@ -125,6 +137,19 @@ export class Shell {
       default:
         this.#unevaluatedCommand(name, words, at)
     }
+  }
+
+  /** Returns whether the file is known. */
+  #include(word: Word | undefined, at: SourceLine, execution: Execution): boolean {
+    const file = word && literalText(expand(word, this.#scope(at, execution)))
+    const text = file?.startsWith('/') && this.#includes++ < MAX_INCLUDES ? this.#readFile(file) : undefined
+    if (text === undefined) return false
+    const [lines, returned] = [this.#lines, this.#returned]
+    this.source({ file: file!, text }, execution)
+    this.#file = at.file
+    this.#lines = lines
+    this.#returned = returned
+    return true
   }
 
   #declaration({ name, args }: Command, words: readonly Word[], execution: Execution): void {
@@ -177,7 +202,12 @@ export class Shell {
   }
 
   #scope(at: SourceLine, execution: Execution): Scope {
-    return { at, get: (name) => this.#get(name, at), set: (name, value) => this.#set(name, value, at, execution) }
+    return {
+      at,
+      get: (name) => this.#get(name, at),
+      set: (name, value) => this.#set(name, value, at, execution),
+      readFile: this.#readFile,
+    }
   }
 
   #get(name: string, at: SourceLine): ShellValue | null | undefined {

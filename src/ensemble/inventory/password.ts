@@ -1,5 +1,7 @@
 /* Reads the password of a target's user from a file, the environment or a prompt. */
 
+import { readCredentialFile } from '../../config/client/read-file.ts'
+import type { MemberFiles } from '../../config/client/settings.ts'
 import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import { type PasswordSource, passwordInUserError, printedUser } from '../../config/inventory/credentials.ts'
 import { INVENTORY_FINDINGS } from '../../config/inventory/findings.ts'
@@ -7,7 +9,7 @@ import type { TargetAuth } from '../../config/inventory/target.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { getOrInsert } from '../../support/group.ts'
-import { LIMITS, readTextFile } from '../../support/limits.ts'
+import { decodeText, LIMITS } from '../../support/limits.ts'
 import { warn } from '../../support/warn.ts'
 
 /** Prompts on the terminal without echoing the input. */
@@ -27,7 +29,8 @@ export async function passwordOf(
     return prompt(`Password for ${user}: `)
   }
   if (password.kind === 'entered') return password.read()
-  if (password.kind === 'file') return getOrInsert(filePasswords, password, () => passwordIn(password.file))
+  if (password.kind === 'file')
+    return getOrInsert(filePasswords, password, () => passwordIn(password.file, password.memberFiles))
   const value = environment[password.variable]
   if (value !== undefined) return checkedPassword(value, password.variable)
   throw new ZkopsError('usage', `the environment variable ${password.variable} is not set`, {
@@ -36,8 +39,9 @@ export async function passwordOf(
 }
 
 /** Returns the first line of the file. Throws `input.*`. */
-export function passwordIn(file: string): string {
-  return checkedPassword(readTextFile(file, LIMITS.password).split(/[\r\n]/, 1)[0]!, `the first line of ${file}`)
+export function passwordIn(file: string, memberFiles?: MemberFiles): string {
+  const text = decodeText(readCredentialFile(file, LIMITS.password, memberFiles), file)
+  return checkedPassword(text.split(/[\r\n]/, 1)[0]!, `the first line of ${file}`)
 }
 
 /** Any text is a valid password, so likely mistakes are reported but not corrected. */

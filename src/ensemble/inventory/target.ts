@@ -4,7 +4,7 @@ import { baseOfConnect, type TargetBase, withOptions } from '../../config/invent
 import { parseConnect } from '../../config/inventory/connect.ts'
 import { credentialsOf } from '../../config/inventory/credentials.ts'
 import type { Environment, FoundTarget, LiveOptions, Target } from '../../config/inventory/target.ts'
-import { loadClientConfigs } from './client-configs.ts'
+import { loadClientConfigs, loadNamedConfigs } from './client-configs.ts'
 
 export type { FoundTarget, LazyTarget, Target } from '../../config/inventory/target.ts'
 
@@ -14,7 +14,7 @@ export async function targetOf(
   options: LiveOptions,
   environment: Environment = process.env,
 ): Promise<Target> {
-  return withOptions(base, options, environment, await loadClientConfigs(base, options))
+  return withOptions(base, options, environment, await loadClientConfigs(base, options, environment))
 }
 
 /** The servers at client addresses that the caller has read from a file, or has started itself. Throws `usage`. */
@@ -25,5 +25,5 @@ export async function targetAt(options: LiveOptions & { readonly connect: string
 /** The TLS settings on the command line, for a command that selects no ensemble. Throws `usage` and `input.*`. */
 export async function tlsOfFlags(options: LiveOptions): Promise<Target['tls']> {
   const base = baseOfConnect({ addresses: [], chroot: null })
-  return credentialsOf(base, options, {}, await loadClientConfigs(base, options)).tls
+  return credentialsOf(base, options, {}, await loadNamedConfigs(base, options)).tls
 }

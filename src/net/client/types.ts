@@ -143,6 +143,8 @@ export interface Session {
 export interface SaslMechanism {
   /** For messages, such as `DIGEST-MD5`. */
   readonly name: string
+  /** The user has not asked for this login, so a report that can do without it does not fail with it. */
+  readonly isImplicit?: boolean | undefined
   /** `host` is the server name that the user specified, and `reached` is its address. An error ends the session. */
   start(host: string, reached?: Address): Promise<SaslExchange>
 }

@@ -29,7 +29,7 @@ export async function readConfig(
       return configZnode(context, auth)
     })
     .catch((error) => {
-      if (sasl != null && isLoginFailure(error)) throw error
+      if (sasl != null && !sasl.isImplicit && isLoginFailure(error)) throw error
       return failureOf('client', error)
     })
 }

@@ -71,8 +71,28 @@ function rootAccessOf({ target, members, hasRoot }: Addition): {
     inventory: selector.inventory,
     ensemble: selector.ensemble ?? ((selector.connect ?? given.config) && 'main'),
   }
-  const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername, authUser, authScheme, passwordFile } = given
-  const initFlags = targetFlags({ ...entry, jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername })
+  const {
+    jaas,
+    clientConfig,
+    hostCredentials,
+    tlsCa,
+    tlsCert,
+    tlsKey,
+    tlsServername,
+    authUser,
+    authScheme,
+    passwordFile,
+  } = given
+  const initFlags = targetFlags({
+    ...entry,
+    jaas,
+    clientConfig,
+    hostCredentials,
+    tlsCa,
+    tlsCert,
+    tlsKey,
+    tlsServername,
+  })
   return {
     step: `Give zkops access to the hosts: zkops init ${quoted(`ssh://${host}`)} --sudo${initFlags}`,
     flags: targetFlags({ ...entry, authUser, authScheme, passwordFile }),

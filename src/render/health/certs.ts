@@ -34,7 +34,8 @@ function portRows({ member, kind, host, port, state, reason, chain }: PortCertif
 /** A file that may not be opened has the state `missing` too, and only its finding tells the two apart. */
 function stateText({ member, file, state }: StoreCertificates, findings: CertsResult['findings']): string {
   const isUndecided = findings.some(
-    (finding) => finding.code === 'certs.store-unknown' && finding.file === file && `${finding.member ?? null}` === `${member}`,
+    (finding) =>
+      finding.code === 'certs.store-unknown' && finding.file === file && `${finding.member ?? null}` === `${member}`,
   )
   if (state === 'missing' && isUndecided) return 'unreadable'
   return state === 'opened' ? 'empty' : state

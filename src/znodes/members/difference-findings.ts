@@ -83,7 +83,8 @@ function exclusiveFindings({ members, trees }: MemberComparison, target: Target)
     const message = `${subject} znodes that another member lacks or has in another version: ${znodesText(count, first)}`
     const file = `server-${name.replace(/[^\w.-]+/g, '-')}.jsonl`
     const command = `zkops znode export ${quoted(exclusiveWrites.root)} --show-secrets --output ${file}${memberFlags(target, member.address)}`
-    const details = { member: name, evidence: { count, paths: first }, remedy: `Save them: ${command}` }
+    const place = target.hostCredentials === undefined ? '' : ", on a member's host"
+    const details = { member: name, evidence: { count, paths: first }, remedy: `Save them${place}: ${command}` }
     return [finding('divergence.exclusive', 'warning', message, details)]
   })
 }

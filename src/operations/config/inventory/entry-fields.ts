@@ -55,11 +55,12 @@ export function withCredentials(entry: DiscoveredEnsemble, options: CredentialOp
   const path = (file: string | undefined): string | undefined => file && resolve(file)
   const omitUndefined = (fields: object): object =>
     Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
-  const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername } = options
+  const { jaas, clientConfig, hostCredentials, tlsCa, tlsCert, tlsKey, tlsServername } = options
   const tls = omitUndefined({ ca: path(tlsCa), cert: path(tlsCert), key: path(tlsKey), servername: tlsServername })
   const files = {
     jaas: path(jaas),
     clientConfig: path(clientConfig),
+    hostCredentials: hostCredentials || undefined,
     tls: Object.keys(tls).length > 0 ? tls : undefined,
   }
   return { ...entry, fields: { ...entry.fields, ...omitUndefined(files) } }

@@ -1,13 +1,16 @@
 /* Collects inventory data from this host or from one address. Facts that can be read from the hosts later are omitted. */
 
+import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
+import { credentialGap } from '../../../config/inventory/host-credentials.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { podOfHost } from '../../../config/inventory/pod.ts'
 import { DEFAULT_TIMEOUT_MS } from '../../../config/inventory/target.ts'
 import { hostKind } from '../../../config/topology.ts'
 import { needsConfigPath } from '../../../ensemble/discovery/choose.ts'
-import { clientHostOf, ownExec } from '../../../ensemble/discovery/inventory.ts'
+import { baseOfDiscovery, clientHostOf, ownExec } from '../../../ensemble/discovery/inventory.ts'
 import type { Discovery, FoundMember } from '../../../ensemble/discovery/model.ts'
 import { outsiderError } from '../../../ensemble/discovery/outsider.ts'
+import { targetOf } from '../../../ensemble/inventory/target.ts'
 import { isListening } from '../../../net/listening.ts'
 import { addressesOf } from '../../../net/lookup.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -39,6 +42,21 @@ export async function discoverInventory(
   )
   const fields = { exec: sharedExec, via: isRelayed ? 'exec' : undefined }
   return { ensemble: { name, zookeeper: null, connect: null, servers, fields, serverFields }, findings: [] }
+}
+
+/**
+ * Whether the entry must ask for the login of a member's zkCli.sh. Unlike a lack of plaintext ports, the need for a login
+ * does not show in an inventory.
+ */
+export async function needsHostLogin(
+  discovery: Discovery,
+  address: HostAddress,
+  credentials: CredentialOptions,
+): Promise<boolean> {
+  const base = baseOfDiscovery(discovery, address, false)
+  if (credentials.clientConfig !== undefined || credentialGap(base, credentials, {}) !== 'login') return false
+  // The environment is left out, because later commands may not have it.
+  return (await targetOf(base, {}, {})).hostCredentials !== undefined
 }
 
 /** The fields of one server that differ from the ensemble's defaults, or that cannot be derived later. */

@@ -137,7 +137,7 @@ function refuseWildcard({ id, host }: InventoryServer, name: string, findings: L
 }
 
 async function findEnsemble(
-  { config, live, executor }: InitOptions,
+  { config, live, executor, credentials = {} }: InitOptions,
   name: string,
   listedServers: readonly InventoryServer[],
   signal: AbortSignal,
@@ -148,8 +148,11 @@ async function findEnsemble(
     return discoverLiveInventory(await live!.live(), name, executor?.config ?? null, signal)
   }
   if (executor?.exec === undefined) {
-    const { discoverInventory } = await import('./init-address.ts')
-    return discoverInventory(await live!.discovery(), parseHostAddress(live!.connect), name, live!.timeoutMs)
+    const { discoverInventory, needsHostLogin } = await import('./init-address.ts')
+    const [discovery, address] = [await live!.discovery(), parseHostAddress(live!.connect)]
+    const { ensemble, findings } = await discoverInventory(discovery, address, name, live!.timeoutMs)
+    const hostCredentials = await needsHostLogin(discovery, address, credentials)
+    return { ensemble: withCredentials(ensemble, { hostCredentials }), findings }
   }
   throw new ZkopsError('usage', '--exec requires --config, or --connect with a client port', {
     hint: 'An address such as ssh://HOST already says how to reach the members.',

@@ -3,7 +3,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { expiryOf, oneLine } from '../../../config/security/certificate.ts'
 import type { Problem } from '../../../config/security/verdict.ts'
-import { NEEDS_ROOT } from '../../../support/advice.ts'
+import { GET_ROOT } from '../../../support/advice.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { CertificateCheckInput } from './found-chains.ts'
 import { finding } from './report.ts'
@@ -14,7 +14,7 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
       if (verdict.answer === 'yes') continue
       const { key, value: file } = location
       const { answer, fault, why } = verdict
-      const remedy = verdict.remedy ?? (why.endsWith('(denied)') ? NEEDS_ROOT : undefined)
+      const remedy = remedyOf(verdict)
       const code = answer === 'no' ? 'certs.store' : 'certs.store-unknown'
       const severity = storeSeverity(verdict, isLocal)
       const message = fault === 'access' ? why : why.replace(file, key)
@@ -25,6 +25,10 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
     const message = `the ${subject} of server ${member} were not checked: ${why}`
     yield finding({ code: 'certs.store-unknown', severity: 'info', message, member })
   }
+}
+
+function remedyOf({ remedy, why }: Problem): string | undefined {
+  return remedy ?? (why.endsWith('(denied)') ? `To check it, ${GET_ROOT}` : undefined)
 }
 
 /** A store that could not be judged is a warning if the operator can do something about it, and otherwise a note. */

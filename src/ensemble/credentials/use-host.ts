@@ -1,0 +1,64 @@
+/* Adds the client settings of zkCli.sh to a target, if the user asks for them or no connection is possible otherwise. */
+
+import type { TargetBase } from '../../config/inventory/build-target.ts'
+import type { ClientConfigs } from '../../config/inventory/credentials.ts'
+import { type CredentialGap, givenCredentials } from '../../config/inventory/host-credentials.ts'
+import type { Environment, LiveOptions } from '../../config/inventory/target.ts'
+import { reportChosenCredentials } from '../../support/chosen-target.ts'
+import { rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
+import { commandSignal } from '../../support/shutdown.ts'
+import { warn } from '../../support/warn.ts'
+import { findHostSettings, type HostSettings, hasCredentials, settingsText } from './host-settings.ts'
+
+type Host = ClientConfigs['host']
+
+/** For --host-credentials. Throws `input.*` unless all of the settings can be used, and the failures of `exec`. */
+export async function askedSettings(
+  base: TargetBase,
+  options: LiveOptions,
+  configs: ClientConfigs,
+  environment: Environment,
+): Promise<Host> {
+  const { hasTls, hasSasl } = givenCredentials(base, options, configs)
+  if (hasTls && hasSasl) return undefined
+  const wishes = { wantsTls: !hasTls, wantsLogin: !hasSasl }
+  const settings = await findHostSettings(base, { ...wishes, reason: 'asked', environment, signal: commandSignal() })
+  const [problem] = settings?.problems ?? []
+  if (problem !== undefined) throw problem
+  if (settings !== undefined && (hasCredentials(settings) || hasTls || hasSasl))
+    return { ...settings, isImplicit: false }
+  throw new ZkopsError(
+    'input.missing',
+    'cannot use --host-credentials: found no TLS settings and no login of zkCli.sh',
+    {
+      hint: 'Set CLIENT_JVMFLAGS in java.env beside zoo.cfg, and run zkops on that member or with --connect ssh://HOST. Or pass --jaas or --client-config.',
+    },
+  )
+}
+
+/**
+ * Takes whatever can be used. A problem does not stop the command, which may need no credentials. Without a login, all
+ * reports still work, so the problem is left to the advice for a denied request.
+ */
+export async function neededSettings(
+  gap: CredentialGap,
+  base: TargetBase,
+  options: LiveOptions,
+  configs: ClientConfigs,
+  environment: Environment,
+): Promise<Host> {
+  const wishes = { wantsTls: gap === 'tls', wantsLogin: !givenCredentials(base, options, configs).hasSasl }
+  const report = ({ message, hint = '' }: ZkopsError): void => {
+    if (gap === 'tls') warn(`the client settings of zkCli.sh are incomplete: ${message}. ${hint}`.trim())
+  }
+  const request = { ...wishes, reason: 'needed', environment, signal: commandSignal() } as const
+  const settings: HostSettings | undefined = await findHostSettings(base, request).catch((error) => {
+    rethrowIfUnexpected(error)
+    report(error)
+    return undefined
+  })
+  if (settings === undefined) return undefined
+  if (hasCredentials(settings)) reportChosenCredentials(`the client settings of zkCli.sh in ${settingsText(settings)}`)
+  settings.problems.forEach(report)
+  return hasCredentials(settings) ? { ...settings, isImplicit: true } : undefined
+}
