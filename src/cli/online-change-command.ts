@@ -26,7 +26,8 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
   ): Promise<(PlanResult | ChangeResult) & Omit<P, 'change' | 'save'>> {
     const { change, save, ...details } = prepared
     const { style } = this.stdoutTerminal
-    this.print(prechecksText(this.completed(prepared.prechecks ?? []), change, style))
+    const outcome = this.completed({ refused: change.refused, findings: change.findings })
+    this.print(prechecksText(this.completed(prepared.prechecks ?? []), outcome, style))
     this.print(configDiffsText(prepared.files ?? [], style))
     const { output } = flags
     const result = await this.change(change, output === undefined ? flags : { 'dry-run': true, execute: false })

@@ -26,6 +26,7 @@ test.each([
   'zkops help recover',
   'zkops data doctor /var/lib/zookeeper',
   'zkops roll resume --inventory /other.yaml',
+  'zkops roll restart -c ssh://zk9',
   'zkops cannot follow the server',
   "0 * * * * zkops backup create, or 'zkops health check'",
 ])('%s is left as it is', (text) => {

@@ -39,7 +39,7 @@ describeInFull('without an inventory', () => {
     await ensemble.serving(2, 3)
     await member.must(': >/var/lib/zookeeper/version-2/currentEpoch')
     for (const line of [`zkops data doctor ${SSH}`, 'sudo zkops data doctor', 'sudo zkops doctor']) {
-      const [repair] = /(?<=^ *|: )(sudo )?zkops (data|epoch) repair.*$/m.exec(await output(line))!
+      const [repair] = /(?<=^ *|: |\d\. )(sudo )?zkops (data|epoch) repair.*$/m.exec(await output(line))!
       expect.soft(repair.startsWith('sudo '), repair).toBe(line.startsWith('sudo '))
       expect(await output(`${repair} --dry-run`)).toContain('Plan: ')
     }

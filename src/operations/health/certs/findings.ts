@@ -127,7 +127,7 @@ export const CERTS_FINDINGS = {
     summary: 'No certificates were found.',
     cause: 'No port is known to use TLS, and no configuration names a key or trust store.',
     evidence: 'None.',
-    remedy: 'Pass --config zoo.cfg, or --connect with --tls-ca, or --connect ssh://HOST --sudo.',
+    remedy: 'If the members use TLS, pass --config zoo.cfg, or --connect with their secure port and --tls-ca.',
     source: 'the command line and the inventory',
   },
 } satisfies FindingCatalogue

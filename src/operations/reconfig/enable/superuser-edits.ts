@@ -7,6 +7,7 @@ import { isReadBy, keySpec } from '../../../config/keys/table.ts'
 import { releaseOf } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY, superDigest } from '../../../config/super-digest.ts'
 import type { DigestLogin } from '../../../net/client/sasl/digest-md5.ts'
+import { GET_HOSTS } from '../../../support/advice.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { MemberSurvey } from './survey.ts'
@@ -41,7 +42,7 @@ export function planSuperuser(survey: MemberSurvey, login: DigestLogin | null, a
   if (login === null) {
     if (hasSuperuser(survey)) return {}
     throw new ZkopsError('usage', `no superuser was found on ${member.name}, and no digest login was given`, {
-      hint: 'Write the password to a file, and pass --auth-user super --password-file FILE. With --connect ssh://HOST --sudo, zkops creates the first superuser itself.',
+      hint: `Write the password to a file, and pass --auth-user super --password-file FILE. So that zkops creates the first superuser itself, ${GET_HOSTS}.`,
     })
   }
   if (settingOf(survey, 'DigestAuthenticationProvider.enabled')?.toLowerCase() === 'false') {
