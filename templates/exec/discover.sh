@@ -1,7 +1,7 @@
 #!/bin/sh
 # Lists the servers of a host or a container with their configurations: discover.sh STOPPED NAMES CONFIG
 # STOPPED adds the servers that do not run, and needs installation.sh or container.sh. NAMES resolves the members' names.
-# CONFIG is a further configuration. Any argument may be empty. The script only reads, and follows processes.sh.
+# CONFIG is a further configuration. Any argument may be empty. The script only reads, and follows processes.sh and unmounted.sh.
 # src/ensemble/discovery/report.ts describes the output.
 # shellcheck disable=SC2046,SC2086,SC2154 # The names of members and units are plain words.
 stopped=$1 resolves=$2 given=$3
@@ -49,7 +49,7 @@ describe() {
   owners
   [ -n "$path" ] || return 0
   show myid "$path/myid" 64
-  [ ! -d "$path/version-2" ] || section data
+  if [ -d "$path/version-2" ]; then section data; elif [ -n "$(unmounted_above "$path")" ]; then section unmounted; fi
 }
 # A service's configuration counts even if this user cannot see it.
 describe_all() { while IFS= read -r file; do if [ -f "$file" ] || [ "$1${file:+ named}" = "service named" ]; then describe "$1" "$file"; fi; done; }

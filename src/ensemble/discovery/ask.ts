@@ -20,6 +20,8 @@ const INSTALLATIONS_TIMEOUT_MS = 60_000
 const ON = 'yes'
 const OFF = ''
 
+const discoverScript = (): string => `${packagedScript('unmounted')}\n${packagedScript('discover')}`
+
 /** Creates an executor for a host whose server is not known yet, so the id and the paths are placeholders. */
 export function executorOf({ exec, host, pod }: Way): Executor {
   return { id: 0, host, pod: pod ?? null, exec, zone: null, dataDir: null, dataLogDir: null, config: null }
@@ -43,7 +45,7 @@ async function listServers(
     timeoutMs: number,
   ): Promise<HostReport | ZkopsError> => {
     const options = { name: way.name, signal: search.signal, timeoutMs, args: [listsStopped, ON, config] }
-    return parseScriptResult(await runScript(executor, `${library}\n${packagedScript('discover')}`, options))
+    return parseScriptResult(await runScript(executor, `${library}\n${discoverScript()}`, options))
   }
   const runningReport = await runDiscovery(packagedScript('processes'), OFF, execTimeoutMs(search.timeoutMs))
   if (runningReport instanceof ZkopsError) return runningReport
@@ -57,7 +59,7 @@ const parseScriptResult = ({ failure, sections }: ScriptResult): HostReport | Zk
 /** A container that does not run is read through a temporary one with its volumes. */
 async function askContainer(executor: Executor, name: string, search: Search): Promise<HostReport | ZkopsError> {
   const { signal } = search
-  const script = ['processes', 'container', 'discover'].map(packagedScript).join('\n')
+  const script = [packagedScript('processes'), packagedScript('container'), discoverScript()].join('\n')
   const options = { name, signal, args: [ON, OFF, ''] }
   const execReport = parseScriptResult(
     await runScript(executor, script, { ...options, timeoutMs: execTimeoutMs(search.timeoutMs) }),

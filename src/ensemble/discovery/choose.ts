@@ -44,7 +44,7 @@ export function candidatesIn(report: HostReport, config?: string): readonly Foun
   return [...runningServers, ...downServers]
 }
 
-/** Whether the server has an enabled or failed unit, and has data or unreadable files that may hide it. */
+/** Whether the server has an enabled or failed unit, and has data that may be unreadable or unmounted. */
 function shouldRun({ config, data, unread }: FoundServer, { downUnits }: HostReport): boolean {
   const mayHaveData = data !== 'none' || unread?.status === 'denied'
   return mayHaveData && downUnits.some((unit) => unit.config === config)

@@ -12,6 +12,7 @@
  *   resolved NAME...           the output of getent ahosts for the members' names
  *   owners                     the output of ls -ldn for a process's dataDir or dataLogDir, and for its version-2
  *   data                       its dataDir has a version-2
+ *   unmounted                  it has none, and its volume is not mounted
  */
 import { isIP } from 'node:net'
 import { posix } from 'node:path'
@@ -43,7 +44,7 @@ export interface FoundServer {
   readonly unread?: FileReading | undefined
   readonly dataDir: string | undefined
   readonly myid: number | undefined
-  readonly data: 'present' | 'none' | 'denied'
+  readonly data: 'present' | 'none' | 'denied' | 'unmounted'
   /** The addresses that the members' names have on this host. If some have none, the names are the canonical ones. */
   readonly resolved: readonly { readonly name: string; readonly address: string }[]
 }
@@ -113,7 +114,6 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
   const id = MYID_NUMBER.exec(myid?.body ?? '')?.[1]
   const unread = unreadFile(config, dynamic)
   const listings = sections.filter(({ kind }) => kind === 'owners').map(({ body }) => body)
-  const hasData = id !== undefined || sectionOf(sections, 'data') !== undefined
   return {
     origin: origin as FoundServer['origin'],
     config: withoutBinDetour(config.path),
@@ -125,14 +125,15 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
     unread,
     dataDir: myid === undefined ? undefined : posix.dirname(myid.path),
     myid: id === undefined ? undefined : Number(id),
-    data: dataState(hasData, myid),
+    data: id === undefined ? dataState(sections, myid) : 'present',
     resolved: resolvedIn(sectionOf(sections, 'resolved')),
   }
 }
 
 /** If myid may not be read, the directory may have data that the script cannot see. */
-function dataState(hasData: boolean, myid: FileReading | undefined): FoundServer['data'] {
-  if (hasData) return 'present'
+function dataState(sections: readonly ReportSection[], myid: FileReading | undefined): FoundServer['data'] {
+  if (sectionOf(sections, 'data') !== undefined) return 'present'
+  if (sectionOf(sections, 'unmounted') !== undefined) return 'unmounted'
   return myid?.status === 'denied' ? 'denied' : 'none'
 }
 

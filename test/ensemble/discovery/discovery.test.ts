@@ -119,6 +119,12 @@ describe('the server of a host', () => {
     }
   })
 
+  test('must be named if one runs, and the volume of another with an enabled unit is not mounted', () => {
+    const unmounted = [...server({ ...neighbour, myid: null }), section('unmounted')]
+    const report = hostWithUnit('UnitFileState=enabled SubState=dead', other.config, server(), unmounted)
+    expect(() => chooseServer(report, SSH)).toThrow(hinting('--connect ssh://zk1/b/zoo.cfg'))
+  })
+
   test.each([
     ['is disabled', 'UnitFileState=disabled WantedBy= SubState=dead', {}],
     ['is a disabled init script', 'UnitFileState=generated WantedBy= SubState=dead', {}],
