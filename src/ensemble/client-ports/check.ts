@@ -7,11 +7,16 @@ import type { Membership } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember, type ObserveOptions } from '../../net/observe/model.ts'
 import { accessOf } from '../access.ts'
 import type { Target } from '../inventory/target.ts'
-import { type ClientPort, configuredPorts, hasAnswered, type PortSources } from './configured.ts'
+import { bypassesFirewall, type ClientPort, configuredPorts, hasAnswered, type PortSources } from './configured.ts'
 import { hasSucceeded, judgePort, type PortVerdict, type ServerLoad } from './judge.ts'
 import type { Probe } from './probe.ts'
 
-export type PortAnswer = ClientPort & PortVerdict & { readonly probe: Probe }
+export type PortAnswer = ClientPort &
+  PortVerdict & {
+    readonly probe: Probe
+    /** The port is meant for other hosts, but the probe has started on the member's own. */
+    readonly bypassesFirewall?: boolean
+  }
 
 export interface PortCheckOptions {
   /** Adds the ports that only the member's zoo.cfg names. */
@@ -24,7 +29,7 @@ export interface PortCheckOptions {
 }
 
 /** A port that need not be reachable must not hold up every check for the whole timeout. */
-const POSSIBLE_PORT_TIMEOUT_MS = 1000
+export const POSSIBLE_PORT_TIMEOUT_MS = 1000
 const DEFAULT_MAX_CLIENT_CNXNS = 60
 
 /**
@@ -45,7 +50,12 @@ export async function checkClientPorts(
   // A second sample shows whether a probe failed because the server stopped serving or reached a connection limit.
   const laterSample = hasFailure ? await observeMember(member.address, access) : member
   const load = loadOf(sources, laterSample)
-  return ports.map((port, i) => ({ ...port, ...judgePort(port, probes[i]!, load), probe: probes[i]! }))
+  return ports.map((port, i) => ({
+    ...port,
+    ...judgePort(port, probes[i]!, load),
+    probe: probes[i]!,
+    ...(bypassesFirewall(port, sources) && { bypassesFirewall: true }),
+  }))
 }
 
 const servesClients = ({ answer }: ObservedMember): boolean =>

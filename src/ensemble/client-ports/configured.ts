@@ -118,6 +118,15 @@ function isMapped(sources: PortSources): boolean {
 
 const isRelayed = ({ answer }: ObservedMember): boolean => answer?.relay !== undefined
 
+/** Whether a relay has reached a port that other hosts should reach at the same address. */
+export function bypassesFirewall({ kind, host }: ClientPort, sources: PortSources): boolean {
+  const { member, isContainer, fileSetting } = sources
+  if (!isRelayed(member) || isContainer || fileSetting === undefined || hostKind(host) === 'loopback') return false
+  const listener = listenerOf(kind, sources)
+  if (listener === undefined || listener.isUncertain) return false
+  return listener.host === undefined || listener.host === host || hostKind(listener.host) === 'wildcard'
+}
+
 /** A container need not publish its ports. That does not matter to a relay, which connects from inside it. */
 const isBehindContainer = ({ member, isContainer = false }: PortSources): boolean => isContainer && !isRelayed(member)
 

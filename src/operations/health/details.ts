@@ -3,6 +3,7 @@
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/check.ts'
+import { withDirectProbes } from '../../ensemble/client-ports/direct.ts'
 import { MAX_LISTED } from '../../ensemble/clients/clients.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey, type Overview } from '../../ensemble/overview.ts'
@@ -174,11 +175,11 @@ async function clientPortsOf(
 ): Promise<HealthDetails['clientPorts']> {
   const access = await accessOf(target)
   const checks = members.map(async (member) => {
-    const key = memberKey(member)
-    const survey = hosts?.surveys.get(key)
-    return [key, await checkClientPorts(member, target, { survey, membership, access, signal })] as const
+    const survey = hosts?.surveys.get(memberKey(member))
+    return { member, ports: await checkClientPorts(member, target, { survey, membership, access, signal }) }
   })
-  return new Map(await Promise.all(checks))
+  const answers = await withDirectProbes(await Promise.all(checks), { ...access, signal })
+  return new Map(answers.map(({ member, ports }) => [memberKey(member), ports]))
 }
 
 /** Clients are listed only if the total reaches this share of the limit, since no address can exceed the total. */
