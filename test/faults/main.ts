@@ -20,10 +20,10 @@ import { ROUTES } from '../helpers/hosts/route.ts'
 import { installTarball } from '../helpers/hosts/tarball.ts'
 import { type AgreementResult, runAgreement } from './agreement.ts'
 import { type AgreementPlan, agreementPlanOf } from './agreement-plan.ts'
-import { isSingle } from './layout.ts'
-import { type OperatorResult, OUTCOMES, runOperator } from './operator.ts'
+import { type OperatorResult, runOperator } from './operator.ts'
 import { type OperatorPlan, operatorPlanOf, outagePlanOf, routesOf } from './operator-plan.ts'
 import { PLATFORMS } from './operator-site.ts'
+import { hasFailed, resultLine, summaryOf } from './operator-summary.ts'
 import { type Plan, planOf } from './plan.ts'
 import { type Counts, type RunResult, runCampaign } from './run.ts'
 
@@ -123,7 +123,10 @@ async function runOnPods(plan: OperatorPlan): Promise<OperatorResult> {
     outcome: 'test error',
     detail: 'no result',
     steps: [],
+    commands: [],
     skipped: 0,
+    awaitedHost: false,
+    isRecoverable: true,
     seconds: 0,
     transcript: stdout + stderr,
   }
@@ -133,14 +136,7 @@ async function operatorRun(plan: OperatorPlan): Promise<OperatorResult> {
   const record = recorder(`operator-${plan.seed}`)
   const result = await (plan.platform === 'pods' ? runOnPods(plan) : runOperator(plan, { zkops, record }))
   save(`operator-${plan.seed}`, result)
-  const { outcome, detail, steps, seconds } = result
-  const faults = plan.faults.map(({ name, on }) => `${name} on ${on}`).join(' + ')
-  const verdict = `${outcome} after ${steps.length} steps${detail && `: ${detail}`}`
-  const earlier = plan.earlier === undefined ? '' : ` after ${plan.earlier}`
-  const route = `by ${plan.route.via}${plan.route.hasNeighbours ? ' with neighbours' : ''}`
-  console.log(
-    `seed ${plan.seed}, ${plan.platform} ${route}, ${plan.topology} of ${plan.zookeeper}, ${faults}${earlier}, ${seconds} s: ${verdict}`,
-  )
+  console.log(resultLine(result))
   return result
 }
 
@@ -187,21 +183,7 @@ function summarize(failed: number, counts: string, total = runs): void {
 
 if (values.operator || values.outages) {
   const results = await runAll(routedPlan, operatorRun)
-  const count = (wanted: (result: OperatorResult) => boolean): number => results.filter(wanted).length
-  const counts = [
-    ...OUTCOMES.map((name) => `${count(({ outcome }) => outcome === name)} ${name}`),
-    ...ROUTES.map((name) => `${count(({ plan }) => plan.route.via === name)} by ${name}`),
-    `${count(({ plan }) => plan.route.hasNeighbours)} with neighbours`,
-    `${count(({ plan }) => isSingle(plan))} on one server`,
-    `${count(({ plan }) => plan.faults.length > 1)} with two faults`,
-    `${count(({ plan }) => plan.earlier !== undefined)} after an earlier fault`,
-    `${count(({ skipped }) => skipped > 0)} with a repeated step`,
-  ]
-  summarize(
-    count(({ outcome }) => outcome !== 'recovered' && outcome !== 'real loss'),
-    counts.join(', '),
-    results.length,
-  )
+  summarize(results.filter(hasFailed).length, summaryOf(results), results.length)
 } else if (values.agreement) {
   const results = await runAll(agreementPlanOf, agreementRun)
   const states = results.flatMap(({ plan }) => [...plan.damage, ...plan.states]).length

@@ -6,6 +6,9 @@ import type { Testbed } from './layout.ts'
 /** An election can wait a minute for its next notification. */
 export const REJOIN_MS = 120_000
 
+/** Where a host has the disks that /etc/fstab lists. */
+export const DISKS = '/run/disks'
+
 async function namesIn(host: Host, paths: string): Promise<readonly string[]> {
   return (await host.run(`LC_ALL=C grep -rahoE 'witness/zk[0-9]+-[0-9]+' ${paths} | cut -d/ -f2`)).stdout.split('\n')
 }
@@ -13,7 +16,8 @@ async function namesIn(host: Host, paths: string): Promise<readonly string[]> {
 /** The acknowledged writes that are in no member's files, apart from undo bundles. */
 export async function missingOnDisk({ ensemble, witness }: Testbed): Promise<readonly string[]> {
   const expected = witness.names()
-  const found = await Promise.all(ensemble.ids.map((id) => namesIn(ensemble.host(id), '/var/lib/zookeeper*/version-2')))
+  const stores = `/var/lib/zookeeper*/version-2 ${DISKS}/*/version-2`
+  const found = await Promise.all(ensemble.ids.map((id) => namesIn(ensemble.host(id), stores)))
   const stored = new Set(found.flat())
   return expected.filter((name) => !stored.has(name))
 }
@@ -28,8 +32,10 @@ export async function hasQuorum({ ensemble }: Testbed): Promise<boolean> {
   return modes.length === 1 ? modes[0] !== undefined : modes.includes('leader') && modes.includes('follower')
 }
 
-export async function allServe({ ensemble }: Testbed, timeoutMs: number, ids = ensemble.ids): Promise<boolean> {
-  return (await within(timeoutMs, async () => (await Promise.all(ids.map(ensemble.mode))).every(Boolean))) === true
+export async function allServe({ ensemble }: Testbed, timeoutMs: number): Promise<boolean> {
+  return (
+    (await within(timeoutMs, async () => (await Promise.all(ensemble.ids.map(ensemble.mode))).every(Boolean))) === true
+  )
 }
 
 export async function unusablePort({ ensemble, witness, ports }: Testbed): Promise<string | undefined> {
@@ -40,10 +46,11 @@ export async function unusablePort({ ensemble, witness, ports }: Testbed): Promi
 
 /** Describes a member that lacks a write which is not `excused`, or that has other writes than the rest. */
 export async function wrongTree(
-  { ensemble, witness }: Testbed,
+  { witness }: Testbed,
   excused: ReadonlySet<string>,
+  ids: readonly number[],
 ): Promise<string | undefined> {
-  const trees = await Promise.all(ensemble.ids.map(async (id) => ({ id, ...(await witness.read(id)) })))
+  const trees = await Promise.all(ids.map(async (id) => ({ id, ...(await witness.read(id)) })))
   for (const { id, lost } of trees) {
     const missing = lost.filter((name) => !excused.has(name))
     if (missing.length > 0) return `server ${id} lacks ${missing.length} writes, such as ${missing[0]}`

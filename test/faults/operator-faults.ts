@@ -12,8 +12,9 @@ import { until, within } from '../helpers/hosts/until.ts'
 import { DAMAGE, type Damage, type DamageName, NAMED } from './damage.ts'
 import type { Dice } from './dice.ts'
 import { isSingle, type Layout } from './layout.ts'
+import { GONE, UNMOUNTED } from './operator-host-faults.ts'
 import { OUTAGES } from './operator-outages.ts'
-import type { Site, SiteLayout } from './operator-site.ts'
+import { type Site, type SiteLayout, tryStart } from './operator-site.ts'
 import { applyState, keepingConfigTime, STATES, type State, type StateName } from './states.ts'
 
 export type Remove = () => Promise<unknown>
@@ -25,12 +26,20 @@ export interface OperatorFault {
   readonly phase: 0 | 1 | 2 | 3
   /** A step names the fault if its text matches. Without a pattern, only zkops can remove the fault. */
   readonly named?: RegExp | undefined
+  /** A printed command that matches is meant to remove the fault, so the operator does not also do that by hand. */
+  readonly pasted?: RegExp
+  /** Work by hand that advice may ask for, and that does harm while the fault is present. */
+  readonly trap?: { readonly asked: RegExp; spring(site: Site, id: number): Promise<unknown> }
+  /** When a host that is gone returns: once a step names it, or once no other step is left. */
+  readonly returns?: 'when it is named' | 'last'
   /** The member's files may lack writes afterwards. */
   readonly destroys?: true
   /** Where else than on hosts it can be injected. `containers` are those that stay down after an exit. */
   readonly alsoIn?: 'containers' | 'containers and pods' | undefined
   fits?(layout: SiteLayout): boolean
   inject(site: Site, id: number, dice: Dice): Promise<Remove | undefined>
+  /** Describes the harm that a step has done because of this fault. */
+  harm?(site: Site, id: number): Promise<string | undefined>
 }
 
 export const CONFIG = '/etc/zookeeper/zoo.cfg'
@@ -40,17 +49,6 @@ const hasPeers = (layout: Layout): boolean => !isSingle(layout)
 const hasEpochs = ({ topology }: Layout): boolean => topology !== 'standalone'
 const hasLogDisk = ({ dataLogDir }: Layout): boolean => dataLogDir
 const hasStaticPeers = (layout: Layout): boolean => hasPeers(layout) && !layout.reconfig
-
-/** Starts a server, and waits until it has exited, serves or refuses its leader, or has had the time for that. */
-async function tryStart({ ensemble, isRunning }: Site, id: number): Promise<void> {
-  const host = ensemble.host(id)
-  // A member that refuses its leader reconnects without a pause, and would take a whole core.
-  await host.must('nft add rule inet faults output tcp dport 2888 tcp flags syn limit rate over 1/second drop')
-  await ensemble.start(id)
-  const hasFailed = async (): Promise<boolean> =>
-    !(await isRunning(id)) || (await ensemble.log(id)).includes('Leaders epoch')
-  await within(30_000, async () => (await hasFailed()) || (await ensemble.mode(id)))
-}
 
 function damage(name: DamageName): OperatorFault {
   const { kind, port, apply }: Damage = DAMAGE[name]
@@ -68,7 +66,14 @@ function damage(name: DamageName): OperatorFault {
     )[kind],
     named: kind === 'directory' ? /data(Log)?Dir/ : NAMED[kind],
     fits: ({ clientPorts }) => port === undefined || CLIENT_PORTS[clientPorts].some((one) => one === port),
-    inject: (testbed, id) => apply(testbed.ensemble.host(id), testbed),
+    async inject(testbed, id) {
+      const host = testbed.ensemble.host(id)
+      const remove = await apply(host, testbed)
+      // Nobody is called before the clients have lost their connections.
+      const connections = `ss -Htn state established sport = :${port}`
+      if (kind === 'firewall') await within(30_000, async () => (await host.must(connections)) === '')
+      return remove
+    },
   }
 }
 
@@ -112,6 +117,14 @@ function onFiles(change: (directory: DamagedDirectory) => void, isLog = false): 
       return void (await tryStart(testbed, id))
     },
   }
+}
+
+/** No checksum can restore this many bytes, so a repair of the log gives up the record and those after it. */
+function overwriteLateRecord(directory: DamagedDirectory): void {
+  const log = directory.log()
+  const records = log.records()
+  const { at } = records.at(-5) ?? records[0]!
+  log.edit((bytes) => bytes.fill(0x55, at + 16, at + 40))
 }
 
 function catalogued(name: string): OperatorFault {
@@ -189,9 +202,10 @@ export const OPERATOR_FAULTS = {
     ...incident('port-in-use', 'network', /in use/),
     fits: ({ clientPorts }) => clientPorts !== 'TLS',
   },
-  'snapshots owned by root': incident('owned-by-root', 'files', /chown/),
+  'snapshots owned by root': { ...incident('owned-by-root', 'files', /chown/), pasted: /chown/ },
   'a missing log disk': { ...incident('missing-directory', 'config', /detached/), fits: hasLogDisk },
   'a flipped bit in a log': { ...catalogued('flipped bit in a payload'), destroys: true },
+  'an overwritten record': { ...onFiles(overwriteLateRecord, true), destroys: true },
   'a wrong record length': catalogued('length of 1 GiB'),
   'a torn log': { ...catalogued('last record cut'), destroys: true, fits: hasPeers },
   'an emptied log': { ...catalogued('newest log empty'), destroys: true },
@@ -222,12 +236,14 @@ export const OPERATOR_FAULTS = {
     touches: ['process'],
     phase: 3,
     alsoIn: 'containers',
+    fits: ({ restarts }) => !restarts,
     inject: async ({ kill }, id) => void (await kill(id)),
   },
   'a paused server': {
     touches: ['process'],
     phase: 3,
     named: /-CONT/,
+    pasted: /CONT/,
     async inject({ ensemble }, id) {
       await ensemble.signal('STOP', id)
       return () => ensemble.signal('CONT', id)
@@ -247,7 +263,7 @@ export const OPERATOR_FAULTS = {
   },
 } as const satisfies Record<string, OperatorFault>
 
-const ALL_FAULTS = { ...OPERATOR_FAULTS, ...OUTAGES }
+const ALL_FAULTS = { ...OPERATOR_FAULTS, ...UNMOUNTED, ...GONE, ...OUTAGES }
 
 export type FaultName = keyof typeof ALL_FAULTS
 

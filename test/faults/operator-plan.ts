@@ -5,7 +5,11 @@ import { Dice } from './dice.ts'
 import { isSingle, PLAIN_LAYOUT } from './layout.ts'
 import { EARLIER_FAULTS, type EarlierName, earlierFaultOf } from './operator-earlier.ts'
 import { type FaultName, faultOf, OPERATOR_FAULTS } from './operator-faults.ts'
+import { GONE, UNMOUNTED } from './operator-host-faults.ts'
+import { KEPT_PLANS } from './operator-kept.ts'
+import { OUTAGES } from './operator-outages.ts'
 import type { SiteLayout } from './operator-site.ts'
+import { UNITS } from './operator-units.ts'
 
 export const POSITIONS = ['the leader', 'a follower', 'the other follower'] as const
 
@@ -23,7 +27,15 @@ export interface OperatorPlan extends SiteLayout {
 
 export const PLAIN_HOSTS: SiteLayout = { ...PLAIN_LAYOUT, platform: 'hosts', restarts: false, route: BY_INVENTORY }
 
-const PLATFORM_CYCLE = ['hosts', 'hosts', 'containers', 'containers', 'hosts', 'pods'] as const
+/** Even seeds have one server. A StatefulSet has three. */
+const PLATFORM_CYCLE = [
+  ...(['hosts', 'hosts', 'containers', 'containers', 'hosts', 'hosts'] as const),
+  ...(['hosts', 'hosts', 'containers', 'pods', 'hosts', 'hosts'] as const),
+]
+
+export const isOutage = ({ faults }: OperatorPlan): boolean => faults.every(({ name }) => name in OUTAGES)
+
+const namesOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[]
 
 function layoutOf(seed: number, dice: Dice): Omit<SiteLayout, 'route'> {
   const platform = PLATFORM_CYCLE[seed % PLATFORM_CYCLE.length]!
@@ -36,9 +48,11 @@ function layoutOf(seed: number, dice: Dice): Omit<SiteLayout, 'route'> {
     isOld || platform !== 'hosts' || dice.chance(0.85)
       ? 'plaintext'
       : dice.pick('both', zookeeper === '3.10' ? 'both' : 'TLS')
+  const unit = platform === 'hosts' && dice.chance(0.6) ? dice.pick(...namesOf(UNITS)) : undefined
   return {
     platform,
-    restarts: platform === 'containers' && dice.chance(0.5),
+    unit,
+    restarts: platform === 'containers' ? dice.chance(0.5) : unit !== undefined,
     zookeeper,
     topology,
     clientPorts,
@@ -68,25 +82,41 @@ function fitsInto(layout: SiteLayout, name: FaultName): boolean {
   return (layout.platform === 'hosts' || isPortable) && (fits?.(layout) ?? true)
 }
 
-/** Of consecutive seeds, half have one server, up to two fifths have two faults, and three in seven an earlier one. */
+function faultsOf(seed: number, layout: SiteLayout, dice: Dice): PlacedFault[] {
+  const fitting = (names: readonly FaultName[]) => names.filter((name) => fitsInto(layout, name))
+  const place = (name: FaultName): PlacedFault => {
+    const isEverywhere = isSingle(layout) || (name.endsWith('deleted') && dice.chance(0.5))
+    return { name, on: isEverywhere ? 'all members' : dice.pick(...POSITIONS) }
+  }
+  const isOnHosts = layout.platform === 'hosts'
+  const faults: PlacedFault[] = []
+  if (isOnHosts && dice.chance(0.2)) faults.push(place(dice.pick(...fitting(namesOf(UNMOUNTED)))))
+  const hasGoneHost = isOnHosts && !isSingle(layout) && dice.chance(0.4)
+  const count = hasGoneHost || seed % 5 < 2 ? 2 : 1
+  // Some faults of a single container combine with no other.
+  for (let tries = 0; tries < 100 && faults.length < count; tries++) {
+    const isLast = hasGoneHost && faults.length === 1
+    const fault = place(dice.pick(...(isLast ? namesOf(GONE) : fitting(namesOf(OPERATOR_FAULTS)))))
+    // Beside a host that is gone, one member stays intact, so that every write can be recovered without that host.
+    const concernsAll = fault.on === 'all members' || faultOf(fault.name).phase === 0
+    const isExcluded = hasGoneHost && (concernsAll || faults[0]?.on === fault.on)
+    if (!isExcluded && faults.every((other) => canCombine(other, fault))) faults.push(fault)
+  }
+  return faults
+}
+
+/** Of consecutive seeds, half have one server, about half have two faults, and three in seven an earlier one. */
 export function operatorPlanOf(seed: number): OperatorPlan {
+  const kept = KEPT_PLANS.find((plan) => plan.seed === seed)
+  if (kept !== undefined) return kept
   const dice = new Dice(seed)
   const layout = withRoute(seed, layoutOf(seed, dice))
-  const names = (Object.keys(OPERATOR_FAULTS) as FaultName[]).filter((name) => fitsInto(layout, name))
-  const faults: PlacedFault[] = []
-  // Some faults of a single container combine with no other.
-  for (let tries = 0; tries < 100 && faults.length < (seed % 5 < 2 ? 2 : 1); tries++) {
-    const name = dice.pick(...names)
-    const isEverywhere = isSingle(layout) || (name.endsWith('deleted') && dice.chance(0.5))
-    const fault: PlacedFault = { name, on: isEverywhere ? 'all members' : dice.pick(...POSITIONS) }
-    if (faults.every((other) => canCombine(other, fault))) faults.push(fault)
-  }
+  const faults = faultsOf(seed, layout, dice)
   // An early snapshot would replace deleted files by itself.
   const snapCount = faults.some(({ name }) => name.endsWith('deleted')) ? 2000 : 200
-  const earlierNames = (Object.keys(EARLIER_FAULTS) as EarlierName[]).filter((name) =>
-    earlierFaultOf(name).fits(layout),
-  )
-  const earlier = seed % 7 < 3 ? dice.pick(...earlierNames) : undefined
+  const earlierNames = namesOf(EARLIER_FAULTS).filter((name) => earlierFaultOf(name).fits(layout))
+  const exits = earlierNames.filter((name) => earlierFaultOf(name).isExit)
+  const earlier = seed % 7 < 3 ? dice.pick(...earlierNames, ...exits) : undefined
   return {
     seed,
     ...layout,

@@ -114,12 +114,12 @@ export async function deployPods(layout: SiteLayout, zkops: string): Promise<Sit
     authority,
     ports: [PLAIN_PORT],
     bystander,
-    terminal: {
+    terminalAt: () => ({
       shell: switched,
       zkops: (args) => (isSaved ? switched(`zkops ${args}`) : shell(`zkops ${args} ${address}`)),
-    },
+    }),
     connectionFlags: '--timeout 20s',
-    terminalOf: unsupported,
+    loginOn: unsupported,
     kill,
     isRunning: async (id) => slotOf(id).isRunning,
     [Symbol.asyncDispose]: async () => authority[Symbol.dispose](),

@@ -59,17 +59,17 @@ export function placeInventory(operator: Host, via: RouteName, { inventory }: By
 }
 
 /** `flags` select the target. On a host with a neighbour, they must be refused, and the operator follows the list. */
-export function terminalOn(host: Host, flags: string, hasNeighbour = false): Terminal {
+export function terminalOn(host: Host, flags: string, hasNeighbour = false, program = 'zkops'): Terminal {
   const shell = (line: string): Promise<CliResult> => host.run(line, { user: 'admin' })
   let chosen = hasNeighbour ? undefined : flags
   return {
     shell,
     async zkops(args) {
       if (chosen === undefined) {
-        const line = `zkops ${args} ${flags}`
-        chosen = `${listedAddress(line, await shell(line))} ${flags.replace(/--connect \S+/, '')}`
+        const line = `${program} ${args} ${flags}`
+        chosen = `${listedAddress(line, await shell(line))} ${flags.replace(/(?:--connect|-c) \S+/, '')}`
       }
-      return shell(`zkops ${args} ${chosen}`)
+      return shell(`${program} ${args} ${chosen}`)
     },
   }
 }
