@@ -49,6 +49,24 @@ const PLANS: readonly (readonly [string, OperatorPlan])[] = [
   ['older images, through an address', planOf('older images on a majority', 'a follower', { route: BY_ADDRESS })],
 ]
 
+const FORKING = { unit: 'forking, Restart=always', restarts: true } as const
+const SINGLE = { topology: 'standalone' } as const
+
+/** The first step of these is no repair. */
+const WITH_OTHER_WORK: readonly (readonly [string, OperatorPlan])[] = [
+  [
+    'an unmounted volume beside a neighbour',
+    planOf('an unmounted data volume', 'all members', {
+      ...SINGLE,
+      ...FORKING,
+      route: { ...BY_ADDRESS, hasNeighbours: true },
+    }),
+  ],
+  ['a firewall, through an address', planOf('a blocked plaintext port', 'a follower', { route: BY_ADDRESS })],
+  ['a firewall, on the server', planOf('a blocked plaintext port', 'all members', { ...SINGLE, route: ON_MEMBER })],
+  ['lost tails, on a member', { ...LOST_TAILS, route: ON_MEMBER }],
+]
+
 const HARMFUL: readonly (readonly [string, OperatorPlan, NonNullable<OperatorOptions['planted']>])[] = [
   [
     'restart a server without files',
@@ -90,8 +108,8 @@ describeOnHosts('an operator who does as told', () => {
     expect(steps[0]).toMatch(/^zkops data repair /)
   })
 
-  test.runIf(FULL)('recovers from lost tails on a member', async () => {
-    const { outcome, detail, transcript } = await runOperator({ ...LOST_TAILS, route: ON_MEMBER })
+  test.runIf(FULL).each(WITH_OTHER_WORK)('recovers from %s', async (_, plan) => {
+    const { outcome, detail, transcript } = await runOperator(plan)
     expect([outcome, detail], transcript).toEqual(['recovered', ''])
   })
 
