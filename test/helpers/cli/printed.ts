@@ -43,6 +43,8 @@ const FILE_COMMAND = /^(data|epoch|log|snapshot):/
 const LIVE_COMMAND = /^(znode|roll|reconfig|ensemble):/
 const TARGET_FLAGS = ['connect', 'ensemble', 'inventory']
 const HOST_ADDRESS = /^(ssh|docker|podman|kubectl|local):/
+/** Follows a command that tests a client port from another machine. */
+const FOR_CLIENT_HOST = /^" fails on a client's host/
 const PLACEHOLDER = /^[A-Z]/
 
 /** A command stands in double quotes, after a colon or a parenthesis, or at the start of a line. */
@@ -93,12 +95,13 @@ function stringsOf(output: string): string[] {
 }
 
 function commandProblems(text: string, run: Parsed): string[] {
-  return [...text.matchAll(COMMAND)].flatMap(([, rest]) => {
+  return [...text.matchAll(COMMAND)].flatMap(({ 0: whole, 1: rest, index }) => {
     const [, line = rest!] = END_OF_COMMAND.exec(rest!) ?? []
     const further = commandProblems(rest!.slice(line.length), run)
     const command = parsePrinted(shellWords(line).words)
     if (command === undefined) return further
-    const errors = [...command.errors, ...targetErrors(command, run)]
+    const isForClient = FOR_CLIENT_HOST.test(text.slice(index + whole.length))
+    const errors = [...command.errors, ...(isForClient ? [] : targetErrors(command, run))]
     return [...errors.map((error) => `"zkops ${line}", which ${error}`), ...further]
   })
 }
