@@ -3,53 +3,14 @@
  * in a directory that no other user can write to. Without such a directory, everything works, but starts more slowly.
  */
 
-import {
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statfsSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+import { lstatSync, readdirSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
+import { cacheDirectory } from '../support/cache-directory.ts'
 
-/** The directory of Node's own compile cache. */
-const DIRECTORY_NAME = 'node-compile-cache'
-const WRITABLE_BY_OTHERS = 0o022
-const STICKY = 0o1000
 const CHECKSUM_BYTES = 4
 const FILE_PREFIX = 'zkops-'
 /** The limit for the caches of all commands, builds and Node releases together. */
 export const MAX_CACHE_BYTES = 64 << 20
-
-/** A directory of this user in `parent`, which is created if `shouldCreate` is set. Undefined if none can be trusted. */
-export function cacheDirectory(
-  shouldCreate: boolean,
-  parent: string = process.env.TMPDIR || '/tmp',
-): string | undefined {
-  const uid = process.geteuid?.()
-  if (uid === undefined || process.env.NODE_DISABLE_COMPILE_CACHE) return undefined
-  try {
-    const { uid: owner, mode } = statSync(parent)
-    const hasOtherOwner = owner !== 0 && owner !== uid
-    const letsOthersRename = (mode & WRITABLE_BY_OTHERS) !== 0 && (mode & STICKY) === 0
-    // Another user could replace the directory after it was checked.
-    if (hasOtherOwner || letsOthersRename) return undefined
-
-    // If another user owns the directory with the common name, one with the user id in its name is used.
-    return [`${parent}/${DIRECTORY_NAME}`, `${parent}/${DIRECTORY_NAME}-${uid}`].find((path) => {
-      if (shouldCreate && !existsSync(path)) mkdirSync(path, 0o700)
-      const stats = lstatSync(path, { throwIfNoEntry: false })
-      return stats?.isDirectory() && stats.uid === uid && !(stats.mode & WRITABLE_BY_OTHERS)
-    })
-  } catch {
-    return undefined
-  }
-}
 
 export interface CachedCode {
   readonly code: Buffer

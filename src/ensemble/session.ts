@@ -8,6 +8,7 @@ import { type ConnectionEvent, type Session, type SessionOptions, withSession } 
 import { isCode, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { hostPort } from '../support/host-port.ts'
+import { recordOwnSession } from '../support/own-sessions.ts'
 import { quoted } from '../support/shell-words.ts'
 import { announce } from '../support/warn.ts'
 import { accessOf } from './access.ts'
@@ -78,10 +79,12 @@ export async function withLiveSession<T>(
   }
 
   const real = (path: string): string => prefixChroot(chroot, path)
-  const runWork = (session: Session): Promise<T> =>
-    work({ session, target, findings, real }, sessionOptions).catch(async (error) => {
+  const runWork = (session: Session): Promise<T> => {
+    recordOwnSession(session.id)
+    return work({ session, target, findings, real }, sessionOptions).catch(async (error) => {
       throw (await missingChrootError(error, session, target)) ?? error
     })
+  }
   try {
     return await withSession(sessionOptions, runWork)
   } catch (error) {

@@ -1,8 +1,9 @@
 #!/bin/sh
 # Reads the logs of one member for "zkops ensemble logs". The script only reads.
-#   list SINCE EXCLUDED PATTERN…   the sections "now TIME", "file SIZE MODIFIED xHEAD PATH", "denied PATH" and "packed PATH"
+#   list SINCE EXCLUDED PATTERN…   the sections "now TIME", "file FACTS xHEAD PATH", "denied FACTS x PATH" and "packed PATH"
 #   file PATH HEAD OFFSET LENGTH   the uncompressed bytes; exits with 9 if the file no longer begins with HEAD
 #   journal FLAG…                  the entries, and then their cursor
+# FACTS are "SIZE DEVICE:INODE MODIFIED".
 # A PATTERN may begin with "owned:UID:". HEAD is the start of a file in hexadecimal. "section" comes from src/net/remote/frame.ts.
 # shellcheck disable=SC2010,SC2012,SC2086 # Patterns are expanded on purpose, and ls sorts by time.
 IFS="
@@ -43,10 +44,10 @@ list() {
   done
   ls -1dtL $patterns 2>/dev/null | grep -v -E "$excluded" | uniq | while IFS= read -r file; do
     [ -f "$file" ] || continue
-    facts=$(stat -L -c "%s %Y" "$file") || continue
-    [ "${facts#* }" -ge "$since" ] || break
+    facts=$(stat -L -c "%s %d:%i %Y" "$file") || continue
+    [ "${facts##* }" -ge "$since" ] || break
     unpacker "$file"
-    if [ ! -r "$file" ]; then section denied "$file"
+    if [ ! -r "$file" ]; then section denied "$facts" x "$file"
     elif ! command -v $unpack >/dev/null; then section packed "$file"
     else section file "$facts" "x$(beginning "$file")" "$file"
     fi

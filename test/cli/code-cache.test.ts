@@ -13,7 +13,8 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { cacheDirectory, MAX_CACHE_BYTES, readCache, writeCache } from '../../src/cli/code-cache.ts'
+import { MAX_CACHE_BYTES, readCache, writeCache } from '../../src/cli/code-cache.ts'
+import { cacheDirectory } from '../../src/support/cache-directory.ts'
 
 const UID = process.geteuid!()
 let parent: string

@@ -7,6 +7,7 @@ import { LIVE, liveOptions, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
 import { TIME_ZONE, time } from '../../cli/flags/time.ts'
 import { type Level, parseLevel } from '../../operations/diagnose/logs/lines.ts'
 import { streamLogs } from '../../operations/diagnose/logs/logs.ts'
+import { countOf } from '../../render/common/amounts.ts'
 import { printable } from '../../render/common/style.ts'
 import { type ServerLineJson, serverLineJson, serverLineText } from '../../render/ensemble/logs.ts'
 import { parseServerId } from '../../support/id64.ts'
@@ -21,7 +22,8 @@ const { ensemble, connect, sudo, inventory, timeout } = LIVE
 export default class EnsembleLogs extends StreamCommand {
   static override summary = 'Print and follow the server logs of all members.'
   static override description = [
-    'Find the logs in files, journals, containers and pods, and merge them by time, across rotation. Secrets are redacted as in a diagnostic bundle. The servers need not run. Exits with 1 if a log cannot be read.',
+    'Find the logs in files, journals, containers and pods, and merge them by time, across rotation. Secrets are redacted as in a diagnostic bundle. The servers need not run.',
+    'A terminal omits the lines of status queries and of your own zkops sessions, unless you pass --verbose. Exits with 1 if the log of a member cannot be read.',
   ].join('\n\n')
   static override examples = [
     example('Show the latest lines of every member.'),
@@ -55,8 +57,10 @@ export default class EnsembleLogs extends StreamCommand {
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(EnsembleLogs)
     const { since, follow, level = 'debug', member = [] } = flags
-    const { style } = this.stdoutTerminal
-    const render = flags.format === 'jsonl' ? serverLineJson : serverLineText
+    const { style, isTTY, width } = this.stdoutTerminal
+    const isText = flags.format !== 'jsonl'
+    const isScreen = isText && isTTY && !style.verbose
+    const render = isText ? serverLineText : serverLineJson
     const defaultLines = since === undefined ? DEFAULT_LINES : undefined
     await streamLogs({
       ids: [...(argv as string[]).map(parseServerId), ...member],
@@ -65,15 +69,19 @@ export default class EnsembleLogs extends StreamCommand {
       lines: flags.lines ?? defaultLines,
       level,
       follow,
+      omitsProbes: isScreen,
       signal: this.signal,
       onLines: (lines) => {
-        this.output.write(lines.map((line) => render(line, style)).join(''))
+        this.output.write(lines.map((line) => render(line, style, isScreen ? width : undefined)).join(''))
         this.output.flush()
       },
       onProblem: (text) => {
         warn(text)
         process.exitCode = ExitCode.Findings
       },
+      onNote: (text) => this.note(printable(`note: ${text}`)),
+      onOmitted: (count) =>
+        this.note(`${countOf(count, 'line')} of status queries and zkops sessions omitted (--verbose for all)`),
       onSources: (id, names) => this.note(printable(`Server ${id} logs to ${names.join(' and ')}.`)),
     })
     if (process.exitCode === ExitCode.Findings) this.suggestAccess('input.unreadable')

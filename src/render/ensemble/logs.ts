@@ -13,9 +13,14 @@ export interface ServerLineJson {
   text: string
 }
 
-export function serverLineText({ member, level, text }: ServerLine, { color }: Style): string {
-  const line = printableLine(text)
+/** Captures the time and the level in ZooKeeper's default layout, which also has the id, the thread and the class. */
+const DEFAULT_LAYOUT = /^([\d-]{10} [\d:,]{12}) \[myid:\w*\] - (\w+) +\[.{1,300}?@\d+\] - /
+
+/** A notice that is wider than `width` loses its thread and class. A problem keeps them. */
+export function serverLineText({ member, level, text }: ServerLine, { color }: Style, width?: number): string {
   const isProblem = level === 'warning' || level === 'error'
+  const isShortened = !isProblem && width !== undefined && `server.${member} `.length + text.length > width
+  const line = printableLine(isShortened ? text.replace(DEFAULT_LAYOUT, '$1 $2 ') : text)
   return `${color.dim(`server.${member}`)} ${isProblem ? color[SEVERITY_COLORS[level]](line) : line}\n`
 }
 

@@ -6,8 +6,10 @@ import { describe, expect, test } from 'vitest'
 import { logNameOf } from '../../../src/operations/diagnose/logs/file-listing.ts'
 import { fileSources } from '../../../src/operations/diagnose/logs/files.ts'
 import { lineParser } from '../../../src/operations/diagnose/logs/lines.ts'
+import { isSecondary } from '../../../src/operations/diagnose/logs/member-log.ts'
 import { firstCopies, mergeByTime } from '../../../src/operations/diagnose/logs/merge.ts'
-import { LineBuffer } from '../../../src/operations/diagnose/logs/source.ts'
+import { withoutProbes } from '../../../src/operations/diagnose/logs/probes.ts'
+import { DeniedSource, LineBuffer } from '../../../src/operations/diagnose/logs/source.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { serverLineText } from '../../../src/render/ensemble/logs.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
@@ -48,6 +50,44 @@ test('secrets are redacted, control characters stay text, and the log of another
 test('a line in two logs is printed once, and a repeated line of one log twice', () => {
   const lines = [...parser(true, 'a')(record(1) + record(1)), ...parser(true, 'b')(record(1) + record(2))]
   expect(lines.filter(firstCopies()).map(({ source }) => source)).toEqual(['a', 'a', 'b'])
+})
+
+test('only the notices of status queries and of own sessions are probes', () => {
+  const probes = [
+    'Accepted socket connection from /10.0.0.9:5001',
+    'Processing srvr command from /10.0.0.9:5001',
+    'Closed socket connection for client /10.0.0.9:5001 (no session established for client)',
+    'Committing global session 0x1a',
+    'Submitting global closeSession request for session 0x1a',
+  ].map((message, i) => record(i, 'INFO', message))
+  const others = [
+    record(5, 'INFO', 'Accepted socket connection from /10.0.0.9:5002'),
+    record(6, 'INFO', 'Committing global session 0x1ab'),
+    record(7, 'INFO', 'Expiring session 0x1a, timeout of 4000ms exceeded'),
+    record(8, 'INFO', 'Processing srst command from /10.0.0.9:5003'),
+    record(9, 'WARN', 'Processing srvr command from /10.0.0.9:5004'),
+  ]
+  const keptLines = withoutProbes(parser()([...probes, ...others].join('')), new Set(['0x1a']))
+  expect(keptLines.map(({ text }) => `${text}\n`)).toEqual(others)
+})
+
+test('a notice that would wrap loses its thread and class, and a warning keeps them', () => {
+  const style = createStyle({ color: false, unicode: true })
+  const [notice, warning] = parser()(record(1) + record(2, 'WARN'))
+  expect(serverLineText(notice, style, 60)).toBe('server.1 2026-01-01 10:00:00,001 INFO line 1\n')
+  expect(serverLineText(notice, style)).toBe(`server.1 ${record(1)}`)
+  expect(serverLineText(warning, style, 60)).toBe(`server.1 ${record(2, 'WARN')}`)
+})
+
+test.each([
+  ['a journal', undefined, true],
+  ['an older file', { name: 'zk.out', modifiedMs: 0 }, true],
+  ['a newer file', { name: 'zk.out', modifiedMs: 9e6 }, false],
+  ['a rotation of that log', { name: 'zk.log', modifiedMs: 0 }, false],
+])('beside a log that was read, whether %s may be denied without an error', (_, log, expected) => {
+  const denial = new DeniedSource('permission denied', log)
+  expect(isSecondary(denial, [{ name: 'zk.log', modifiedMs: 1e6 }])).toBe(expected)
+  expect(isSecondary(denial, [])).toBe(false)
 })
 
 test('lines do not depend on how the bytes arrive, and an endless line is cut', () => {
@@ -97,6 +137,7 @@ describe('real files', { tags: ['slow'] }, () => {
       follow: true,
       signal: new AbortController().signal,
       onProblem: (text) => expect.fail(text),
+      onDenied: ({ message }) => expect.fail(message),
     })
     return {
       file: join(cwd, 'z k.log'),

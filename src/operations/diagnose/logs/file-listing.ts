@@ -9,6 +9,7 @@ import { groupBy } from '../../../support/group.ts'
 import { UNREAD } from '../collect/log-sections.ts'
 import { NOT_SERVER_LOGS } from '../collect/log-sources.ts'
 import type { FileOptions } from './files.ts'
+import { DeniedSource } from './source.ts'
 
 export interface LogFile {
   readonly path: string
@@ -16,6 +17,8 @@ export interface LogFile {
   /** The offset at which the text ends. It is unknown for a compressed file, where Infinity stands for the end. */
   readonly endOffset: number
   readonly modifiedMs: number
+  /** The device and the inode. */
+  readonly id: string
   /** The first bytes, in hexadecimal. */
   readonly head: string
 }
@@ -28,8 +31,8 @@ const DATE_BEFORE_EXTENSION = /[._-]20\d\d[\d._-]*(?=\.(log|out)[^/]*$)/
 /** As in zookeeper.log.1 and messages-20260102. */
 const ROTATION_SUFFIX = /(?<=\.(log|out|err))[._-][^/]*$|[._-]\d[\d._-]*$/
 
-/** The size, the modification time in seconds, "x" with the first bytes, and the path. */
-const FILE_HEADER = /^(\d+) (\d+) x(\w*) (.*)/
+/** The size, the device and inode, the modification time in seconds, "x" with the first bytes, and the path. */
+const FILE_HEADER = /^(\d+) (\S+) (\d+) x(\w*) (.*)/
 
 /** The name that a log and all its rotations have in common. */
 export function logNameOf(path: string): string {
@@ -38,7 +41,7 @@ export function logNameOf(path: string): string {
 
 /** The files are sorted oldest first. */
 export async function listFiles(
-  { executor, patterns, signal, onProblem }: FileOptions,
+  { executor, patterns, signal, onProblem, onDenied }: FileOptions,
   sinceSeconds: number,
 ): Promise<{ nowSeconds: number; files: LogFile[] }> {
   const args = ['list', String(sinceSeconds), NOT_SERVER_LOGS, ...patterns]
@@ -47,20 +50,23 @@ export async function listFiles(
 
   const files: LogFile[] = []
   for (const { kind, detail } of sections) {
-    if (Object.hasOwn(UNREAD, kind)) onProblem(UNREAD[kind]!(detail).message)
-    const file = kind === 'file' ? parseFileHeader(detail) : undefined
-    if (file !== undefined) files.push(file)
+    if (kind === 'packed') onProblem(UNREAD.packed!(detail).message)
+    const file = kind === 'file' || kind === 'denied' ? parseFileHeader(detail) : undefined
+    if (file === undefined) continue
+    const log = { name: logNameOf(file.path), modifiedMs: file.modifiedMs, fileId: file.id }
+    if (kind === 'denied') onDenied(new DeniedSource(UNREAD.denied!(file.path).message, log))
+    else files.push(file)
   }
   // The script prints the member's time, and then the files, newest first.
   return { nowSeconds: Number(sections[0]?.detail), files: files.reverse() }
 }
 
 function parseFileHeader(header: string): LogFile | undefined {
-  const [, bytes, modifiedSeconds, head = '', path] = FILE_HEADER.exec(header) ?? []
+  const [, bytes, id = '', modifiedSeconds, head = '', path] = FILE_HEADER.exec(header) ?? []
   if (path === undefined) return undefined
   const isCompressed = COMPRESSED.test(path)
   const endOffset = isCompressed ? Number.POSITIVE_INFINITY : Number(bytes)
-  return { path, head, isCompressed, endOffset, modifiedMs: 1000 * Number(modifiedSeconds) }
+  return { path, id, head, isCompressed, endOffset, modifiedMs: 1000 * Number(modifiedSeconds) }
 }
 
 /** Copying or compressing a rotation can change its modification time, so its first timestamp decides if there is one. */

@@ -10,7 +10,7 @@ import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { getOrInsert, groupBy } from '../../../support/group.ts'
 import { type LogFile, listFiles, logNameOf, oldestFirst, withoutCopies } from './file-listing.ts'
-import { LineBuffer, type LogSource, type Window } from './source.ts'
+import { type DeniedSource, LineBuffer, type LogSource, type Window } from './source.ts'
 
 /** How far the file that starts with `head` has been read. `lines` holds its incomplete last line. */
 interface Position {
@@ -30,6 +30,7 @@ export interface FileOptions {
   readonly follow: boolean
   readonly signal: AbortSignal
   readonly onProblem: (text: string) => void
+  readonly onDenied: (source: DeniedSource) => void
 }
 
 /** The exit code of the script if a file was rotated after it was listed. */
@@ -76,6 +77,10 @@ class RotatedLog implements LogSource {
 
   get modifiedMs(): number {
     return this.files.at(-1)?.modifiedMs ?? 0
+  }
+
+  get fileId(): string | undefined {
+    return this.files.at(-1)?.id
   }
 
   hasEarlier(): boolean {

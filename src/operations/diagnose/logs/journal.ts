@@ -7,7 +7,7 @@ import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { JOURNAL_DENIED, NO_JOURNAL } from '../collect/log-sections.ts'
 import { linesOf } from './collectors.ts'
-import type { LogSource } from './source.ts'
+import { DeniedSource, type LogSource } from './source.ts'
 
 /** Only one flag is passed: with both, journalctl would print the first lines of the period instead of the last. */
 function journalWindowFlag(lines: number | undefined, sinceMs: number): string {
@@ -29,12 +29,10 @@ export function journalSource(executor: Executor, unit: string, isCertain: boole
       // A unit that was only guessed need not be readable.
       if (!isCertain) return
 
-      const isDenied = JOURNAL_DENIED.test(stderr)
+      const failed = `cannot read the journal of ${unit}`
+      if (JOURNAL_DENIED.test(stderr)) throw new DeniedSource(`${failed}: permission denied`)
       const hasFailed = exitCode !== 0 && stderr.trim() !== '' && !NO_JOURNAL.test(stderr)
-      if (isDenied || hasFailed) {
-        const reason = isDenied ? 'permission denied' : lastLines(stderr)
-        throw new ZkopsError('input.unreadable', `cannot read the journal of ${unit}: ${reason}`)
-      }
+      if (hasFailed) throw new ZkopsError('input.unreadable', `${failed}: ${lastLines(stderr)}`)
     })
   }
 

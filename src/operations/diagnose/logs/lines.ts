@@ -29,6 +29,8 @@ export interface ServerLine {
   readonly timeMs: number
   readonly level: Level
   readonly text: string
+  /** If probes are omitted, the number of their lines that were read from the source before this one. */
+  readonly omittedBefore?: number
 }
 
 export type Batches = AsyncIterable<readonly ServerLine[]>

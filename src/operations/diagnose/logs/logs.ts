@@ -23,7 +23,11 @@ export interface LogsOptions extends Selection {
   readonly onLines: (lines: readonly ServerLine[]) => void
   /** Reports what cannot be read. The other logs continue. */
   readonly onProblem: (text: string) => void
-  /** Called once for each member, after its past lines. */
+  /** Reports a source that is denied, if the member's log was read from another. */
+  readonly onNote: (text: string) => void
+  /** Called after the past lines, if lines of probes were left out. */
+  readonly onOmitted: (count: number) => void
+  /** Called once for each member, before the lines. */
   readonly onSources: (id: number, names: readonly string[]) => void
 }
 
@@ -53,27 +57,53 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
   }
   if (logs.size === 0) throw new ZkopsError('server.refused', 'cannot reach the host of any member')
 
+  const reportDenials = (id: number, log: MemberLog): void => {
+    for (const { message, isSecondary } of log.takeDenials()) {
+      if (isSecondary) options.onNote(`server ${id}: ${redactLog(message, secrets)}`)
+      else problemReporter(id)(message)
+    }
+  }
+
+  const pastLines = mergeByTime([...logs.values()].map((log) => log.past()))
+  // The merge has read from every source before its first lines, so the sources are known then.
+  const firstLines = await pastLines.next()
+  for (const [id, log] of logs) reportDenials(id, log)
+  announceSources(logs, options, problemReporter)
+  if (!firstLines.done) options.onLines(firstLines.value)
   const print = createLinePrinter(options)
-  await print(mergeByTime([...logs.values()].map((log) => log.past())))
-  if (!options.follow && [...logs.values()].every(({ sourceNames }) => sourceNames.size === 0)) {
+  await print(pastLines)
+  for (const [id, log] of logs) reportDenials(id, log)
+  const omittedCount = [...logs.values()].reduce((sum, log) => sum + log.omittedCount(), 0)
+  if (omittedCount > 0) options.onOmitted(omittedCount)
+  if (!options.follow) return
+
+  // Each member is polled on its own, so that a host that hangs does not hold back the others.
+  const followLog = async ([id, log]: [number, MemberLog]): Promise<never> => {
+    for (;;) {
+      await sleep(POLL_MS, undefined, { signal: options.signal })
+      await print(log.added())
+      reportDenials(id, log)
+    }
+  }
+  await Promise.all([...logs].map(followLog))
+}
+
+/** Throws `input.unreadable` if no member has a log, unless one may still appear. */
+function announceSources(
+  logs: ReadonlyMap<number, MemberLog>,
+  { follow, onSources }: LogsOptions,
+  problemReporter: (id: number) => (text: string) => void,
+): void {
+  if (!follow && [...logs.values()].every((log) => log.sourceNames().length === 0)) {
     throw new ZkopsError('input.unreadable', 'no readable server log was found', {
       hint: 'If the log is in an unusual place, set "logs" in zkops.yaml (zkops help collect).',
     })
   }
-  for (const [id, { sourceNames }] of logs) {
-    if (sourceNames.size === 0) problemReporter(id)('no log was found')
-    else options.onSources(id, [...sourceNames])
+  for (const [id, log] of logs) {
+    const names = log.sourceNames()
+    if (names.length === 0) problemReporter(id)('no log was found')
+    else onSources(id, names)
   }
-  if (!options.follow) return
-
-  // Each member is polled on its own, so that a host that hangs does not hold back the others.
-  const followLog = async (log: MemberLog): Promise<never> => {
-    for (;;) {
-      await sleep(POLL_MS, undefined, { signal: options.signal })
-      await print(log.added())
-    }
-  }
-  await Promise.all([...logs.values()].map(followLog))
 }
 
 /** The returned function passes lines on, and limits the growth of the heap once there have been many. */

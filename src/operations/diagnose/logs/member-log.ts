@@ -1,6 +1,6 @@
 /* All logs of one member, as one stream of lines. They are the logs that "diagnose --collect" reads. */
 
-import { getOrInsert } from '../../../support/group.ts'
+import { getOrInsert, groupBy } from '../../../support/group.ts'
 import { timeZoneOf } from '../../../support/time-zone.ts'
 import { certainSources } from '../collect/log-sources.ts'
 import { type SurveyedMember, zoneOf } from '../collect/member.ts'
@@ -10,13 +10,15 @@ import { fileSources } from './files.ts'
 import { journalSource } from './journal.ts'
 import type { Batches, Level, LineContext } from './lines.ts'
 import { firstCopies, mergeByTime } from './merge.ts'
-import type { LogSource, Window } from './source.ts'
-import { lastOf, reportUnreadable, SourceReader } from './source-reader.ts'
+import type { DeniedSource, LogSource, Window } from './source.ts'
+import { lastOf, type ReaderOptions, reportUnreadable, SourceReader } from './source-reader.ts'
 
 export interface Selection extends Window {
   /** The lowest level to show. */
   readonly level: Level
   readonly follow: boolean
+  /** Leaves out the lines of status queries and of zkops's own sessions. */
+  readonly omitsProbes: boolean
 }
 
 export interface MemberLogOptions extends Selection {
@@ -30,32 +32,69 @@ export interface MemberLog {
   past(): Batches
   /** The lines since the last read. */
   added(): Batches
-  /** The names of the sources that have had lines of the server. */
-  readonly sourceNames: ReadonlySet<string>
+  /** The sources that have had lines of the server. A file with several names is listed once. */
+  sourceNames(): readonly string[]
+  /** The number of omitted lines of probes. */
+  omittedCount(): number
+  /** The sources that were denied since the last call. One is secondary if the server's log was read elsewhere. */
+  takeDenials(): readonly { readonly message: string; readonly isSecondary: boolean }[]
 }
 
 const JOURNAL = 'journal:'
+/** Two files that get the same lines are written within this time of each other. */
+const SAME_WRITE_MS = 60_000
 
 export function memberLog(member: SurveyedMember, options: MemberLogOptions): MemberLog {
   return new MergedLog(member, options)
 }
 
 class MergedLog implements MemberLog {
-  readonly sourceNames = new Set<string>()
+  readonly #activeSources = new Set<LogSource>()
+  /** By file or message. Null once the denial has been taken. */
+  readonly #denials = new Map<string, DeniedSource | null>()
   readonly #member: SurveyedMember
-  readonly #options: MemberLogOptions
+  readonly #options: ReaderOptions
   readonly #context: LineContext
   readonly #sources: MemberSources
   readonly #readers = new Map<LogSource, SourceReader>()
   readonly #isFirstCopy = firstCopies()
+  /** The logs that have records only before the period. */
+  #quietLogs: readonly LogSource[] = []
 
   constructor(member: SurveyedMember, options: MemberLogOptions) {
     const { server, survey } = member
     const zoneName = survey === undefined ? null : zoneOf(survey, Date.now())
     this.#member = member
-    this.#options = options
+    this.#options = { ...options, onDenied: (denial) => this.#addDenial(denial) }
     this.#context = { member: server.id, zone: timeZoneOf(zoneName ?? 'UTC')!, secrets: options.secrets }
-    this.#sources = sourcesOf(member, options)
+    this.#sources = sourcesOf(member, this.#options)
+  }
+
+  sourceNames(): readonly string[] {
+    const aliases = groupBy([...this.#activeSources], ({ fileId, name }) => fileId ?? name)
+    return [...aliases.values()].map((sources) => (sources.find(({ isCertain }) => isCertain) ?? sources[0]!).name)
+  }
+
+  omittedCount(): number {
+    // Several sources have the same lines.
+    return Math.max(0, ...[...this.#readers.values()].map(({ omittedCount }) => omittedCount))
+  }
+
+  takeDenials(): ReturnType<MemberLog['takeDenials']> {
+    const readLogs = [...this.#logsWithRecords(), ...this.#quietLogs]
+    return [...this.#denials].flatMap(([key, denial]) => {
+      this.#denials.set(key, null)
+      return denial === null ? [] : { message: denial.message, isSecondary: isSecondary(denial, readLogs) }
+    })
+  }
+
+  #logsWithRecords(): readonly LogSource[] {
+    return [...this.#readers].flatMap(([source, { hasRecords }]) => (hasRecords ? [source] : []))
+  }
+
+  #addDenial(denial: DeniedSource): void {
+    const key = denial.log?.fileId ?? denial.message
+    if (!this.#denials.has(key)) this.#denials.set(key, denial)
   }
 
   async *past(): Batches {
@@ -64,7 +103,7 @@ class MergedLog implements MemberLog {
     if (lineCount === undefined) yield* selection
     else yield await lastOf(selection, lineCount)
 
-    if (this.sourceNames.size === 0 && sinceMs !== undefined) await this.#addQuietSources()
+    if (this.#activeSources.size === 0 && sinceMs !== undefined) await this.#addQuietSources()
   }
 
   added(): Batches {
@@ -78,9 +117,10 @@ class MergedLog implements MemberLog {
 
   /** A quiet period must not look like a missing log, so the sources are searched again without the period. */
   async #addQuietSources(): Promise<void> {
-    const probe = memberLog(this.#member, { ...this.#options, sinceMs: undefined, lines: 0 })
+    const probe = new MergedLog(this.#member, { ...this.#options, sinceMs: undefined, lines: 0 })
     await lastOf(probe.past(), 0)
-    for (const name of probe.sourceNames) this.sourceNames.add(name)
+    for (const source of probe.#activeSources) this.#activeSources.add(source)
+    this.#quietLogs = probe.#logsWithRecords()
   }
 
   async *#mergeSources(read: (source: LogSource) => Batches): Batches {
@@ -90,18 +130,25 @@ class MergedLog implements MemberLog {
       return []
     })
     for await (const lines of mergeByTime([...files, ...collectors].map(read))) {
-      yield this.sourceNames.size > 1 ? lines.filter(this.#isFirstCopy) : lines
+      yield this.#activeSources.size > 1 ? lines.filter(this.#isFirstCopy) : lines
     }
   }
 
   #readerOf(source: LogSource): SourceReader {
-    const onServerLines = () => this.sourceNames.add(source.name)
+    const onServerLines = () => this.#activeSources.add(source)
     return getOrInsert(
       this.#readers,
       source,
       () => new SourceReader(source, this.#context, this.#options, onServerLines),
     )
   }
+}
+
+/** A denied rotation of a log that was read leaves a gap, and a denied file that is newer has the latest lines. */
+export function isSecondary({ log: denied }: DeniedSource, readLogs: readonly LogSource[]): boolean {
+  if (readLogs.some(({ name }) => name === denied?.name)) return false
+  const deniedMs = denied?.modifiedMs ?? 0
+  return readLogs.some(({ modifiedMs = deniedMs }) => modifiedMs + SAME_WRITE_MS >= deniedMs)
 }
 
 interface MemberSources {
@@ -111,7 +158,8 @@ interface MemberSources {
   readonly listFiles: () => Promise<readonly LogSource[]>
 }
 
-function sourcesOf({ server, survey }: SurveyedMember, { follow, signal, onProblem }: MemberLogOptions): MemberSources {
+function sourcesOf({ server, survey }: SurveyedMember, options: ReaderOptions): MemberSources {
+  const { signal } = options
   const container = loggingContainer(server)
   const hostSources = survey === undefined ? [] : sourcesOnHost(server, survey)
   const certain = survey === undefined ? new Set<string>() : certainSources(survey)
@@ -120,6 +168,6 @@ function sourcesOf({ server, survey }: SurveyedMember, { follow, signal, onProbl
   const journals = units.map((unit) => journalSource(server, unit, certain.has(`journalctl -u ${unit}`), signal))
   return {
     collectors: container === undefined ? journals : [...journals, containerSource(container, signal)],
-    listFiles: fileSources({ executor: server, patterns, certain, follow, signal, onProblem }),
+    listFiles: fileSources({ ...options, executor: server, patterns, certain }),
   }
 }

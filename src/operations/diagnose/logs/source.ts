@@ -1,5 +1,7 @@
 /* One log of a member. Its text has one character for each byte, and arrives in whole lines. */
 
+import { ZkopsError } from '../../../support/errors.ts'
+
 export interface Window {
   /** Older lines need not be read. */
   readonly sinceMs: number | undefined
@@ -14,10 +16,23 @@ export interface LogSource {
   readonly isCertain: boolean
   /** The time of the last write, for a log without timestamps. */
   readonly modifiedMs?: number
+  /** The device and inode of the newest file, which are the same under each of its names. */
+  readonly fileId?: string | undefined
   /** Reads the end of the log, or without a window what has been added since the last read. Throws `ZkopsError`. */
   read(window?: Window): AsyncIterable<string>
   /** Whether the log may have lines before the last window. */
   hasEarlier(): boolean
+}
+
+/** A source that the caller may not read. Whether that matters depends on the member's other sources. */
+export class DeniedSource extends ZkopsError {
+  /** Undefined for a journal. */
+  readonly log: Pick<LogSource, 'name' | 'modifiedMs' | 'fileId'> | undefined
+
+  constructor(message: string, log?: DeniedSource['log']) {
+    super('input.unreadable', message)
+    this.log = log
+  }
 }
 
 const MAX_LINE_BYTES = 1 << 20
