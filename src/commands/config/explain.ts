@@ -3,7 +3,7 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { type ExplainResult, explainConfig } from '../../operations/config/explain.ts'
-import { explainText } from '../../render/config/explain.ts'
+import { explainText, withShortOrigins } from '../../render/config/explain.ts'
 
 export default class ConfigExplain extends ZkopsCommand {
   static override summary = 'Explain a configuration key, or the effective values of a zoo.cfg.'
@@ -25,6 +25,7 @@ export default class ConfigExplain extends ZkopsCommand {
     const { args, flags } = await this.parse(ConfigExplain)
     const result = explainConfig({ subject: args.subject, zookeeper: flags.zookeeper })
     this.report(assumeRelease(flags.zookeeper).findings)
-    return this.present(result, explainText)
+    this.present(this.stdoutTerminal.isTTY ? withShortOrigins(result) : result, explainText)
+    return result
   }
 }

@@ -13,13 +13,13 @@ import {
   serverResponses,
 } from '../../operations/ensemble/metrics.ts'
 import { printable } from '../../render/common/style.ts'
-import { metricsText, ownResponsesText, responsesText } from '../../render/ensemble/metrics.ts'
+import { fittedMetricsText, metricsText, ownResponsesText, responsesText } from '../../render/ensemble/metrics.ts'
 import { ignoreKinds, ZkopsError } from '../../support/errors.ts'
 
 export default class EnsembleMetricsCommand extends ZkopsCommand {
   static override summary = 'Show all metrics side by side, or send a four-letter command.'
   static override description = [
-    'Print the metrics of mntr, with one column for each member. If a command is not whitelisted, the AdminServer answers. Without both, the metrics of srvr remain. On a large server, dump, wchc and wchp can stall requests.',
+    'Print the metrics of mntr, with one column for each member. A terminal shows the twenty main ones, unless you pass a pattern or --verbose. If a command is not whitelisted, the AdminServer answers. Without both, the metrics of srvr remain. On a large server, dump, wchc and wchp can stall requests.',
     'Exits with 1 if a member does not answer, and with 4 if none responds.',
   ].join('\n\n')
   static override examples = [
@@ -60,9 +60,11 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
     const result = await (asksOneServer ? serverResponses : ensembleMetrics)(options, this.signal)
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    const { style, isTTY } = this.stdoutTerminal
+    const { style, isTTY, width } = this.stdoutTerminal
     if (asksOneServer) this.print(ownResponsesText(result, style, isTTY || this.isInShell))
-    else this.present(result, flags.command === undefined ? metricsText : responsesText)
+    else if (flags.command !== undefined) this.present(result, responsesText)
+    else if (isTTY && !style.verbose) this.print(fittedMetricsText(result, { style, width: width! }, argv.length > 0))
+    else this.present(result, metricsText)
     if (!this.jsonEnabled()) this.reportAfterOutput(result.findings)
     return result
   }
@@ -78,7 +80,7 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
   /** Returns false if no zoo.cfg can be read. */
   private async showFiles(options: MetricsOptions): Promise<boolean> {
     const { memberSettings } = await import('../../operations/ensemble/settings.ts')
-    const { explainText } = await import('../../render/config/explain.ts')
+    const { explainText, withShortOrigins } = await import('../../render/config/explain.ts')
     const settings = await memberSettings(options, this.signal)
     if (settings instanceof ZkopsError) {
       const isWorthNoting = options.patterns.length === 0
@@ -86,10 +88,11 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
         this.note(printable(`Only some settings are shown: ${settings.message}. ${settings.hint ?? ''}`))
       return false
     }
-    const { style } = this.stdoutTerminal
+    const { style, isTTY } = this.stdoutTerminal
+    const files = isTTY ? settings.files.map(withShortOrigins) : settings.files
     // A setting that was asked for is shown even if it has its default.
     const verbose = style.verbose || options.patterns.length > 0
-    this.print(settings.files.map((file) => explainText(file, { ...style, verbose })).join('\n'))
+    this.print(files.map((file) => explainText(file, { ...style, verbose })).join('\n'))
     this.reportAfterOutput(settings.findings)
     process.exitCode = exitCodeOfFindings(settings.findings)
     return true

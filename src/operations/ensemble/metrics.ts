@@ -6,11 +6,13 @@ import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/m
 import { observeFound } from '../../ensemble/observe-target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { unreportedRemedy } from '../../ensemble/unreported-remedy.ts'
+import { mntrOfSrvr } from '../../net/admin/four-letter-format.ts'
 import { type ReadingCommand, readingQuery, responseText } from '../../net/admin/reading-commands.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { mntrEntries } from '../../net/observe/keys.ts'
 import { type ObservedMember, type ReportedState, reportedState } from '../../net/observe/model.ts'
 import { type QueryResult, queryMember, type Unreported } from '../../net/observe/query.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import { pathGlob } from '../../support/path-glob.ts'
@@ -54,7 +56,9 @@ export async function ensembleMetrics(options: MetricsOptions, signal: AbortSign
   const replies = await Promise.all(
     selectedMembers.map(async (member): Promise<Reply> => {
       const result = await queryMember(readingQuery(command ?? 'mntr'), member, { ...access, signal })
-      return { member, ...result }
+      const needsSrvr = command === undefined && result.answer === null && member.answer != null && !isKeeper(member)
+      const srvr = needsSrvr ? (await ownResponse('srvr', member, { ...access, signal })).text : null
+      return { member, srvr, ...result }
     }),
   )
 
@@ -125,6 +129,8 @@ function selectMembers(
 
 interface Reply extends QueryResult {
   readonly member: ObservedMember
+  /** The response to srvr, which is requested only if the metrics are not available. */
+  readonly srvr: string | null
 }
 
 interface MemberReport {
@@ -137,7 +143,7 @@ type NameFilter = (name: string) => boolean
 function metricsReport(reply: Reply, matches: NameFilter): MemberReport {
   const { member, answer, unreported } = reply
   const mntr = answer === null ? null : responseText('mntr', answer)
-  const metrics = Object.fromEntries(metricsOf(member, mntr).filter(([name]) => matches(name)))
+  const metrics = Object.fromEntries(metricsOf(reply, mntr).filter(([name]) => matches(name)))
   const entry = { ...describeMember(reply), metrics }
 
   const hasSrvrMetrics = (member.answer?.metrics.size ?? 0) > 0
@@ -176,12 +182,19 @@ export function nameFilter(patterns: readonly string[]): NameFilter {
 const NUMBER_WITHIN_DOUBLE = /^-?\d{1,15}(\.\d+)?(E[+-]?\d+)?$/i
 
 /** Without mntr and the AdminServer, a member still has the metrics of srvr. */
-function metricsOf({ answer }: ObservedMember, mntr: string | null): (readonly [string, number | string])[] {
-  const entries = mntr === null ? (answer?.metrics ?? []) : mntrEntries(mntr)
+function metricsOf(reply: Reply, mntr: string | null): (readonly [string, number | string])[] {
+  const entries = mntr === null ? srvrEntries(reply) : mntrEntries(mntr)
   return [...entries].map(([name, value]) => {
     const isNumber = NUMBER_WITHIN_DOUBLE.test(String(value))
     return [`zk_${name}`, isNumber ? Number(value) : value]
   })
+}
+
+/** The observed values replace those of the response, because they do not count the connection of the query. */
+function srvrEntries({ member: { answer }, srvr }: Reply): ReadonlyMap<string, number | string> {
+  const entries = new Map<string, number | string>([...mntrEntries(mntrOfSrvr(srvr ?? '')), ...(answer?.metrics ?? [])])
+  if (srvr !== null && answer?.zxid != null) entries.set('last_processed_zxid', hex64(answer.zxid))
+  return entries
 }
 
 function notReported(

@@ -1,5 +1,6 @@
 /* The text output of `config explain`. */
 
+import { basename, dirname } from 'node:path'
 import type { EffectiveValue, ExplainedKey, ExplainResult } from '../../operations/config/explain.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
@@ -61,6 +62,14 @@ function defaultsByReleaseText(defaults: ExplainedKey['defaults']): string {
 function defaultValueText(value: string | null): string {
   if (value === '') return 'empty'
   return value ?? 'none'
+}
+
+/** For a terminal, where the full path on each line would wrap. The heading has the directory. */
+export function withShortOrigins(result: ExplainResult): ExplainResult {
+  if ('keys' in result) return result
+  const shortName = (file: string | null): string | null =>
+    file !== null && dirname(file) === dirname(result.file) ? basename(file) : file
+  return { ...result, values: result.values.map((value) => ({ ...value, file: shortName(value.file) })) }
 }
 
 /** Lists each value with its origin, and highlights unused ones. Defaults are only counted without --verbose. */
