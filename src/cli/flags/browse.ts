@@ -10,6 +10,10 @@ export const TREE_LIMITS = {
   limit: Flags.integer({ summary: 'Maximum number of children to show per znode.', min: 0, default: 20 }),
 }
 
+export const ACL_ONLY = {
+  'acl-only': Flags.boolean({ summary: 'Print only the ACL; JSON stays complete.' }),
+}
+
 export const usageFlags = (defaultTop: number) => ({
   depth: depth('Number of path components in a prefix.', 1),
   top: Flags.integer({

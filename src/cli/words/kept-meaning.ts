@@ -20,6 +20,8 @@ export function keptMeaning(line: Line, word: string, flags: KnownFlags, ids: re
     const isRecursive = tokens.some(({ flag = '', meaning }) => /^(-R|--recursive)$/.test(String(meaning ?? flag)))
     return isJsonLines || isRecursive ? { ...line, implied: [] } : undefined
   }
+  // As in zkCli.sh, getAcl -s also prints the stat.
+  if (word === 'getacl' && tokens.some(({ flag }) => flag === '-s')) return { ...line, implied: [] }
   if (id !== 'ensemble:metrics') return undefined
   if (implied.includes('--settings')) {
     return tokens.some(isJson) ? { ...line, implied: [...without('--settings'), '--command=conf'] } : undefined

@@ -38,7 +38,8 @@ export default class DataLs extends ZkopsCommand {
       },
     })
     process.exitCode = exitCodeOfFindings(result.findings)
-    this.print(dataLsText(this.completed(result), this.stdoutTerminal.style, freeSpace))
+    const { style, isTTY, width } = this.stdoutTerminal
+    this.print(dataLsText(this.completed(result), style, freeSpace, isTTY ? width : undefined))
     this.noteOtherMembers(typedFlags, flags)
     return result
   }

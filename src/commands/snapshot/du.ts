@@ -5,7 +5,7 @@ import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/t
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
 import { treeArguments } from '../../input/tree-arguments.ts'
 import { duSnapshot } from '../../operations/snapshot/du.ts'
-import { diskUsageText } from '../../render/snapshot/du.ts'
+import { diskUsageText, screenUsageText } from '../../render/snapshot/du.ts'
 import { type UsageJson, usageJson } from '../../render/znode/json.ts'
 
 const DEFAULT_TOP = 10
@@ -40,7 +40,10 @@ export default class SnapshotDu extends ZkopsCommand {
       top: flags.top ?? defaultTop,
       ncdu: flags.ncdu === undefined ? undefined : { file: flags.ncdu, version: this.config.version },
     })
-    this.print(diskUsageText(result.usage, this.stdoutTerminal.style))
+    const { style, isTTY } = this.stdoutTerminal
+    this.print(
+      isTTY ? screenUsageText(result.usage, style, flags.top !== undefined) : diskUsageText(result.usage, style),
+    )
     if (!this.jsonEnabled()) this.reportAfterOutput(result.findings)
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
       const { snapshotDuPage } = await import('../../render/html/snapshot-du.ts')

@@ -1,9 +1,10 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
+import { ACL_ONLY } from '../../cli/flags/browse.ts'
 import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/tree.ts'
 import { openInput } from '../../input/open.ts'
 import { treeArguments } from '../../input/tree-arguments.ts'
 import { treeStateJson, type ZnodeStatJson, znodeJson } from '../../render/znode/json.ts'
-import { statText } from '../../render/znode/text.ts'
+import { aclText, statText } from '../../render/znode/text.ts'
 import { znodeAt } from '../../znodes/listing.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
 
@@ -18,7 +19,7 @@ export default class SnapshotStat extends ZkopsCommand {
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot tree', 'snapshot shell', 'snapshot show']
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
-  static override flags = TREE
+  static override flags = { ...ACL_ONLY, ...TREE }
 
   async run(): Promise<ZnodeStatJson> {
     const { args, flags } = await this.parse(SnapshotStat)
@@ -26,7 +27,7 @@ export default class SnapshotStat extends ZkopsCommand {
     const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const znode = await znodeAt(source, path)
-    this.print(statText(znode, source, this.stdoutTerminal.style))
+    this.print(flags['acl-only'] ? aclText(znode, source) : statText(znode, source, this.stdoutTerminal.style))
     if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
     process.exitCode = treeExitCode(source.findings)
     return { ...znodeJson(znode, source), ...treeStateJson(source) }

@@ -4,7 +4,7 @@ import { TREE, TREE_INPUT_ARG, TREE_PATH, treeExitCode } from '../../cli/flags/t
 import { openInput } from '../../input/open.ts'
 import { treeArguments } from '../../input/tree-arguments.ts'
 import { branchJson, type TreeJson, treeStateJson } from '../../render/znode/json.ts'
-import { treeText } from '../../render/znode/text.ts'
+import { treeHint, treeText } from '../../render/znode/text.ts'
 import { treeBelow } from '../../znodes/listing.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
 
@@ -26,7 +26,8 @@ export default class SnapshotTree extends ZkopsCommand {
     const { location, path } = await treeArguments(args, this.input(flags))
     const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const branch = await treeBelow(source, { ...flags, path })
-    this.print(treeText(branch, this.stdoutTerminal.style))
+    const { style, isTTY } = this.stdoutTerminal
+    this.print(treeText(branch, style) + (isTTY ? treeHint(branch, flags, style) : ''))
     if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
     process.exitCode = treeExitCode(source.findings)
     return { ...branchJson(branch), ...treeStateJson(source) }

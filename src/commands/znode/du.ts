@@ -1,7 +1,7 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { usageFlags } from '../../cli/flags/browse.ts'
 import { liveContext, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
-import { diskUsageText } from '../../render/snapshot/du.ts'
+import { diskUsageText, screenUsageText } from '../../render/snapshot/du.ts'
 import { type UsageJson, usageJson } from '../../render/znode/json.ts'
 import { diskUsage, lazyDiskUsage, TOP } from '../../znodes/disk-usage.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
@@ -33,7 +33,8 @@ export default class ZnodeDu extends ZkopsCommand {
         return usageJson({ ...source, usage })
       }
       const usage = await diskUsage(source, { path, depth, top: top ?? TOP })
-      this.print(diskUsageText(usage, this.stdoutTerminal.style))
+      const { style, isTTY } = this.stdoutTerminal
+      this.print(isTTY ? screenUsageText(usage, style, flags.top !== undefined) : diskUsageText(usage, style))
       this.reportAfterOutput(source.findings)
       return usageJson({ ...source, usage })
     })

@@ -2,9 +2,10 @@ import { example, StreamCommand } from '../../cli/base-command.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { liveContext, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import type { ZnodeJson } from '../../render/znode/json.ts'
-import { foundLine } from '../../render/znode/text.ts'
+import { foundLine, screenMatchHead, screenMatchLine } from '../../render/znode/text.ts'
 import { findInBatches, findWithAcls, KINDS, type NodeKind } from '../../znodes/find.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
+import type { Znode } from '../../znodes/source.ts'
 
 export type JsonLine = ZnodeJson
 
@@ -25,7 +26,10 @@ export default class ZnodeFind extends StreamCommand {
     const criteria = criteriaOf<NodeKind>(flags, args.znode)
     const walk = { path: args.znode, sync: flags.sync, progress: this.progress, rate: flags.rate }
     await withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
-      const line = foundLine(flags, source)
+      const { style, isTTY } = this.stdoutTerminal
+      const isScreen = isTTY && flags.format !== 'jsonl'
+      const line = isScreen ? (znode: Znode) => screenMatchLine(znode, flags.long, style) : foundLine(flags, source)
+      if (isScreen && flags.long) this.output.write(screenMatchHead(style))
       if (flags.format === 'jsonl') {
         for await (const znode of findWithAcls(source, criteria)) this.output.write(line(znode))
       } else {

@@ -1,7 +1,8 @@
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
+import { ACL_ONLY } from '../../cli/flags/browse.ts'
 import { liveContext, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { treeStateJson, type ZnodeStatJson, znodeJson } from '../../render/znode/json.ts'
-import { statText } from '../../render/znode/text.ts'
+import { aclText, statText } from '../../render/znode/text.ts'
 import { znodeAt } from '../../znodes/listing.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
 
@@ -15,7 +16,7 @@ export default class ZnodeStat extends ZkopsCommand {
   ]
   static override related = ['znode ls', 'znode get', 'znode tree', 'znode watch']
   static override args = { znode: ZNODE }
-  static override flags = ZNODE_FLAGS
+  static override flags = { ...ACL_ONLY, ...ZNODE_FLAGS }
 
   async run(): Promise<ZnodeStatJson> {
     const { args, flags } = await this.parse(ZnodeStat)
@@ -26,7 +27,7 @@ export default class ZnodeStat extends ZkopsCommand {
       { path, sync: flags.sync },
       async (source) => {
         const znode = await znodeAt(source, path)
-        this.print(statText(znode, source, this.stdoutTerminal.style))
+        this.print(flags['acl-only'] ? aclText(znode, source) : statText(znode, source, this.stdoutTerminal.style))
         if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
         return { ...znodeJson(znode, source), ...treeStateJson(source) }
       },

@@ -2,7 +2,7 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { TREE_LIMITS } from '../../cli/flags/browse.ts'
 import { liveContext, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { branchJson, type TreeJson, treeStateJson } from '../../render/znode/json.ts'
-import { treeText } from '../../render/znode/text.ts'
+import { treeHint, treeText } from '../../render/znode/text.ts'
 import { treeBelow } from '../../znodes/listing.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
 
@@ -24,7 +24,8 @@ export default class ZnodeTree extends ZkopsCommand {
     const walk = { path, sync: flags.sync, progress: this.progress, rate: flags.rate }
     return withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
       const branch = await treeBelow(source, { ...flags, path })
-      this.print(treeText(branch, this.stdoutTerminal.style))
+      const { style, isTTY } = this.stdoutTerminal
+      this.print(treeText(branch, style) + (isTTY ? treeHint(branch, flags, style) : ''))
       if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
       return { ...branchJson(branch), ...treeStateJson(source) }
     })

@@ -11,7 +11,7 @@ import { columns } from '../common/table.ts'
 import { diagramLines } from './ls-diagram.ts'
 
 /** Prints the files, a diagram of their zxid ranges, the files that a server would load, and the findings. */
-export function dataLsText(result: DataLsResult, style: Style, freeSpace: FreeSpace = {}): string {
+export function dataLsText(result: DataLsResult, style: Style, freeSpace: FreeSpace = {}, width?: number): string {
   const { snapshotDirectory, logDirectory, files, loads, findings } = result
   const locations =
     snapshotDirectory === logDirectory
@@ -19,7 +19,7 @@ export function dataLsText(result: DataLsResult, style: Style, freeSpace: FreeSp
       : `snapshots ${printable(snapshotDirectory)}\nlogs      ${printable(logDirectory)}\n`
   return [
     style.color.bold(locations),
-    ...tableLines(files).map((line) => `${line}\n`),
+    ...fittedLines(files, width).map((line) => `${line}\n`),
     totalLine(result, freeSpace),
     ...diagramLines(result, style),
     `a server loads: ${loadsText(loads)}\n`,
@@ -57,10 +57,20 @@ const FILE_COLUMNS: readonly FileColumn[] = [
   { head: 'usable', text: usableText },
 ]
 
+/** The name of a file shows its kind, so a narrow terminal loses that column, unless a file is misplaced. */
+function fittedLines(files: readonly ListedFile[], width = Number.POSITIVE_INFINITY): string[] {
+  const lines = tableLines(files, FILE_COLUMNS)
+  if (lines.every((line) => line.length <= width) || files.some(({ misplaced }) => misplaced)) return lines
+  return tableLines(
+    files,
+    FILE_COLUMNS.filter(({ head }) => head !== 'kind'),
+  )
+}
+
 /** Lists the files, and marks those that a server loads with ">". A column that has "-" for every file is omitted. */
-function tableLines(files: readonly ListedFile[]): string[] {
+function tableLines(files: readonly ListedFile[], allColumns: readonly FileColumn[]): string[] {
   const hasValues = ({ text }: FileColumn): boolean => files.some((file) => text(file) !== '-')
-  const shownColumns = files.length === 0 ? FILE_COLUMNS : FILE_COLUMNS.filter(hasValues)
+  const shownColumns = files.length === 0 ? allColumns : allColumns.filter(hasValues)
   const heads = shownColumns.map(({ head }) => head)
   const rows = files.map((file) => shownColumns.map(({ text }) => text(file)))
   const rightAligned = shownColumns.flatMap(({ alignsRight }, index) => (alignsRight ? [index] : []))

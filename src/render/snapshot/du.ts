@@ -4,13 +4,32 @@
 import type { DiskUsage, Usage } from '../../znodes/disk-usage.ts'
 import { bar, countText, sizeText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
-import { headedColumns } from '../common/table.ts'
+import { columnsText, headedColumns } from '../common/table.ts'
 
 const BAR_WIDTH = 12
 /** Deeper levels are combined into one row. */
 const MAX_LEVELS = 12
 
 export function diskUsageText(usage: DiskUsage, style: Style): string {
+  return usageTables(usage, style).join('\n')
+}
+
+/** On a terminal, the sizes by prefix must not scroll away: the other lists are one line each, or else come first. */
+export function screenUsageText(usage: DiskUsage, style: Style, wantsLists: boolean): string {
+  const [prefixes, ...lists] = usageTables(usage, style)
+  if (wantsLists || style.verbose) return [...lists, prefixes].join('\n')
+  const largest = usage.largest
+    .slice(0, 1)
+    .map(({ path, dataBytes }) => ['largest value:', sizeText(dataBytes), printable(path)])
+  const widest = usage.widest
+    .slice(0, 1)
+    .map(({ path, children }) => ['most children:', countText(children), printable(path)])
+  const hint = style.color.dim('To see more, pass --depth, --top or --verbose.')
+  return `${prefixes}\n${columnsText([...largest, ...widest], [1])}${hint}\n`
+}
+
+/** The first table has the prefixes. */
+function usageTables(usage: DiskUsage, style: Style): string[] {
   const section = (head: readonly string[], rows: readonly (readonly string[])[], right: readonly number[]) =>
     rows.length === 0 ? '' : `${headedColumns(head, rows, style, right).join('\n')}\n`
   const sections = [
@@ -31,7 +50,7 @@ export function diskUsageText(usage: DiskUsage, style: Style): string {
       [0, 1],
     ),
   ]
-  return sections.filter((text) => text !== '').join('\n')
+  return sections.filter((text) => text !== '')
 }
 
 /** Bars show the share of bytes, or of znodes if the tree has no data. */

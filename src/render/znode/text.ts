@@ -58,6 +58,21 @@ export function foundLine(
   return long ? longMatchLine : ({ path }) => `${printable(path)}\n`
 }
 
+/** Like `foundLine`, for a terminal: the long form is narrower, and every ephemeral znode shows its owner. */
+export function screenMatchLine(znode: Znode, isLong: boolean, { color }: Style): string {
+  const owner = znode.type === 'ephemeral' ? color.dim(`  owner ${hex64(znode.stat.ephemeralOwner)}`) : ''
+  const pathLine = `${printable(znode.path)}${owner}\n`
+  if (!isLong) return pathLine
+  const [type, bytes, children, version, time] = statCells(znode)
+  return matchCells([type!, bytes!, children!, version!, time!.slice(0, -':ss'.length)]) + pathLine
+}
+
+export const screenMatchHead = ({ color }: Style): string => `${color.bold(`${matchCells(HEAD)}PATH`)}\n`
+
+function matchCells([type, bytes, children, version, time]: readonly string[]): string {
+  return `${type!.padEnd(10)} ${bytes!.padStart(7)} ${children!.padStart(8)} ${version!.padStart(7)} ${time!.padEnd(16)} `
+}
+
 /** Formats a match with fixed column widths, because the widest cell would be known only after the last match. */
 function longMatchLine(znode: Znode): string {
   const [type, bytes, children, version, time] = statCells(znode)
@@ -68,10 +83,8 @@ function longMatchLine(znode: Znode): string {
 
 /** Prints the fields of zkCli's stat under the same names, plus those that zkCli omits. */
 export function statText(znode: Znode, { acls }: Pick<TreeSource, 'acls'>, { color }: Style): string {
-  const { stat, type, ttlMs, dataBytes, children, aclRef } = znode
-  const aclList = acls.list(aclRef)
-  // The list is undefined if the ACL table lacks the reference. A null list is shown without entries.
-  const entries = aclList === undefined ? [`undefined ACL reference ${aclRef}`] : aclEntries(aclList ?? [])
+  const { stat, type, ttlMs, dataBytes, children } = znode
+  const entries = aclLines(znode, acls)
   const rows: readonly (readonly [string, string])[] = [
     ['cZxid', hex64(stat.czxid)],
     ['ctime', timeText(stat.ctime) ?? '-'],
@@ -89,6 +102,18 @@ export function statText(znode: Znode, { acls }: Pick<TreeSource, 'acls'>, { col
   ]
   const lines = rows.map(([name, value]) => `${color.dim(name.padEnd('ephemeralOwner'.length))} ${value}\n`)
   return `${color.bold(printable(znode.path))}\n${lines.join('')}`
+}
+
+/** One entry per line, in the form that setAcl takes. */
+export function aclText(znode: Znode, { acls }: Pick<TreeSource, 'acls'>): string {
+  const entries = aclLines(znode, acls)
+  return `${entries.length === 0 ? 'The ACL is empty, or may not be read.' : entries.join('\n')}\n`
+}
+
+function aclLines({ aclRef }: Znode, acls: TreeSource['acls']): readonly string[] {
+  const aclList = acls.list(aclRef)
+  // The list is undefined if the ACL table lacks the reference. A null list is shown without entries.
+  return aclList === undefined ? [`undefined ACL reference ${aclRef}`] : aclEntries(aclList ?? [])
 }
 
 const BRANCHES = {
@@ -113,6 +138,23 @@ export function treeText(branch: TreeBranch, style: Style): string {
   }
   addSubtree(branch, branch.path, '', '')
   return lines.join('')
+}
+
+/** Names the flags that show what the diagram has left out. Empty if it is complete. */
+export function treeHint(
+  branch: TreeBranch,
+  { depth, limit }: Record<'depth' | 'limit', number>,
+  style: Style,
+): string {
+  const hasBranch = (subtree: TreeBranch, matches: (subtree: TreeBranch) => boolean): boolean =>
+    matches(subtree) || subtree.children.some((child) => hasBranch(child, matches))
+  const isTooDeep = hasBranch(
+    branch,
+    ({ nodes, children, omitted }) => nodes > 1 && children.length + omitted.children === 0,
+  )
+  const isTooWide = hasBranch(branch, ({ omitted }) => omitted.children > 0)
+  const flags = [...(isTooDeep ? [`--depth ${depth + 1}`] : []), ...(isTooWide ? [`--limit ${5 * limit || 1}`] : [])]
+  return flags.length === 0 ? '' : `${style.color.dim(`To see more, pass ${flags.join(' or ')}.`)}\n`
 }
 
 /** The totals that follow a name in the diagram. A leaf shows only its size, and an empty leaf shows nothing. */

@@ -49,7 +49,8 @@ export const WORDS: readonly Row[] = [
   ['ll', 'znode ls --long'],
   ['ls2', 'znode ls --stat'],
   ['get, cat, read, getData', 'znode get'],
-  ['stat, getAcl, exists, describe', 'znode stat'],
+  ['stat, exists, describe', 'znode stat'],
+  ['getAcl', 'znode stat --acl-only'],
   ['sync', 'znode stat --sync'],
   ['tree', 'znode tree'],
   ['find', 'znode find'],
@@ -103,7 +104,7 @@ export const WORDS: readonly Row[] = [
 
   ['addauth', advise('a login lasts for one command or shell', 'zkops shell {target} --auth-user {user}')],
   ['whoami', advise('this applies to the session of a shell', 'echo whoami | zkops shell {target}')],
-  ['cd, pwd, close, quit, exit, history, redo, txn', NO_SESSION],
+  ['cd, pwd, close, quit, exit, history, redo, clear, txn', NO_SESSION],
   [
     'printwatches, removewatches',
     advise('a watch prints its events until it is interrupted', 'zkops watch / {target}'),
