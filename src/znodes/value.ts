@@ -1,4 +1,6 @@
-import { decodePayload } from '../formats/payload/decode.ts'
+import { isUtf8 } from 'node:buffer'
+import { type Decompressed, decodePayload, decompressPayload } from '../formats/payload/decode.ts'
+import { indentJson, parseJson } from '../formats/payload/json.ts'
 import { publicFields, secretIn } from '../formats/payload/secrets.ts'
 import type { Decoded } from '../formats/payload/types.ts'
 import { ZkopsError } from '../support/errors.ts'
@@ -22,6 +24,22 @@ export async function valueAt(source: TreeSource, path: string, decode: boolean)
   const serverPath = Buffer.from(source.serverPath(path))
   const decoded = decode ? decodePayload(serverPath, bytes) : undefined
   return { path, bytes, decoded, secret: secretIn(serverPath, bytes) }
+}
+
+/** A value as a person reads it. */
+export interface ReadableValue {
+  readonly compression: Decompressed['format'] | undefined
+  /** The content, after decompression. */
+  readonly bytes: Uint8Array
+  /** The indented content, if that is a JSON object or array. */
+  readonly json: string | undefined
+}
+
+export function readableValue(stored: Uint8Array): ReadableValue {
+  const { format: compression, bytes = stored } = decompressPayload(stored) ?? {}
+  const text = isUtf8(bytes) ? Buffer.from(bytes).toString() : ''
+  const isJson = /^\s*[{[]/.test(text) && parseJson(text) !== null
+  return { compression, bytes, json: isJson ? indentJson(text) : undefined }
 }
 
 /** Throws as `refuseSecret` does, unless the value was decoded and its fields can be shown without the credential. */

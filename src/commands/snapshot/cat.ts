@@ -5,14 +5,14 @@ import { SECRETS } from '../../cli/flags/value.ts'
 import { openInput } from '../../input/open.ts'
 import { treeArguments } from '../../input/tree-arguments.ts'
 import type { ValueJson } from '../../render/znode/json.ts'
-import { terminalValueText, valueJson } from '../../render/znode/value.ts'
+import { screenValueText, terminalValueText, valueJson } from '../../render/znode/value.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
 import { valueAt, withoutSecret } from '../../znodes/value.ts'
 
 export default class SnapshotCat extends ZkopsCommand {
   static override summary = 'Print the value of a znode from a snapshot or data directory.'
   static override description =
-    'In a file or pipe, the value is written byte for byte. On a terminal, control characters are escaped and binary data is shown in hexadecimal. A null value prints only a note on stderr. --at selects the point in time.'
+    'In a file or pipe, the value is written byte for byte. On a terminal, a compressed value is decompressed, JSON is indented, control characters are escaped and binary data is shown in hexadecimal. A null value prints only a note on stderr. --at selects the point in time.'
   static override examples = [
     example('Count the bytes of a value.', 'version-2 /app | wc -c'),
     example('Decode a value as of a zxid.', 'version-2 /zookeeper/config --decode --at 0x188'),
@@ -33,7 +33,8 @@ export default class SnapshotCat extends ZkopsCommand {
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const storedValue = await valueAt(source, path, flags.decode)
     const value = flags['show-secrets'] ? storedValue : withoutSecret(storedValue)
-    if (flags.decode || this.stdoutTerminal.isTTY) this.print(terminalValueText(value))
+    if (this.stdoutTerminal.isTTY) this.print(screenValueText(value, this.stdoutTerminal.style))
+    else if (flags.decode) this.print(terminalValueText(value))
     else if (value.bytes === null) this.note('The value is null.')
     else if (!this.jsonEnabled()) this.output.write(value.bytes)
     if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)

@@ -5,7 +5,13 @@ import { SECRETS } from '../../cli/flags/value.ts'
 import { valuesBelow } from '../../operations/znode/list.ts'
 import type { SubtreeValuesJson } from '../../render/znode/json.ts'
 import { statText } from '../../render/znode/text.ts'
-import { pathAndValueJson, pathAndValueText, terminalValueText, valueJson } from '../../render/znode/value.ts'
+import {
+  pathAndValueJson,
+  pathAndValueText,
+  screenValueText,
+  terminalValueText,
+  valueJson,
+} from '../../render/znode/value.ts'
 import { znodeAt } from '../../znodes/listing.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
 import type { TreeSource } from '../../znodes/source.ts'
@@ -14,7 +20,7 @@ import { redactedIfSecret, type ValueAt, valueAt, withoutSecret } from '../../zn
 export default class ZnodeGet extends ZkopsCommand {
   static override summary = 'Print the value of a znode on a running ensemble.'
   static override description =
-    'In a file or pipe, the value is written byte for byte. On a terminal, control characters are escaped and binary data is shown in hexadecimal. A null value prints only a note on stderr. Read-only.'
+    'In a file or pipe, the value is written byte for byte. On a terminal, a compressed value is decompressed, JSON is indented, control characters are escaped and binary data is shown in hexadecimal. A null value prints only a note on stderr. Read-only.'
   static override examples = [
     example("Print the ensemble's membership.", '/zookeeper/config --connect zk1:2181'),
     example('Sync first, and decode the value.', '/zookeeper/config --decode --sync'),
@@ -44,15 +50,21 @@ export default class ZnodeGet extends ZkopsCommand {
         const storedValue = await valueAt(source, path, flags.decode)
         if (flags.recursive) return this.printSubtree(source, storedValue, flags)
         const value = flags['show-secrets'] ? storedValue : withoutSecret(storedValue)
-        const isText = flags.decode || flags.stat || this.isInShell || this.stdoutTerminal.isTTY
-        if (isText) this.print(terminalValueText(value))
-        else if (value.bytes === null) this.note('The value is null.')
-        else if (!this.jsonEnabled()) this.output.write(value.bytes)
+        this.printValue(value, flags.decode || flags.stat)
         if (flags.stat) this.print(statText(await znodeAt(source, path), source, this.stdoutTerminal.style))
         if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
         return valueJson(value, source)
       },
     )
+  }
+
+  private printValue(value: ValueAt, wantsText: boolean): void {
+    const { style, isTTY } = this.stdoutTerminal
+    const isText = wantsText || this.isInShell
+    if (isTTY) this.print(screenValueText(value, style))
+    else if (isText) this.print(terminalValueText(value))
+    else if (value.bytes === null) this.note('The value is null.')
+    else if (!this.jsonEnabled()) this.output.write(value.bytes)
   }
 
   private async printSubtree(

@@ -13,7 +13,7 @@ import { readHadoopMessage, readHbaseMessage } from './messages.ts'
 import { readQuota } from './quota.ts'
 import { readSnappyBlock, readSnappyStream } from './snappy.ts'
 import { readText } from './text.ts'
-import type { Decoded } from './types.ts'
+import type { Decoded, PayloadCompression } from './types.ts'
 import { readZookeeperConfig } from './zookeeper-config.ts'
 
 type ReadBytes = (bytes: Uint8Array, decodeInner: ReadInner) => Decoded | null
@@ -47,6 +47,22 @@ export function decodePayload(path: Text, data: Uint8Array | null): Decoded | nu
   )
 }
 
+export interface Decompressed {
+  readonly format: PayloadCompression
+  readonly bytes: Uint8Array
+}
+
+/** The whole content of a compressed value. Null if the value is not compressed, is damaged or exceeds the limit. */
+export function decompressPayload(data: Uint8Array, remainingDepth = MAX_COMPRESSION_DEPTH): Decompressed | null {
+  if (remainingDepth === 0) return null
+  let content = data
+  const decoded = decodeBytes(data, remainingDepth, (decompressed) => {
+    content = decompressed
+  })
+  if (!('bytes' in decoded) || decoded.truncated) return null
+  return { format: decoded.kind, bytes: decompressPayload(content, remainingDepth - 1)?.bytes ?? content }
+}
+
 /** Only a single item is decompressed, so that many items cannot multiply the limit on decompressed data. */
 function readQueueItems(bytes: Uint8Array, decodeInner: ReadInner): Decoded | null {
   const items = decodeQueueItems(bytes)
@@ -57,8 +73,11 @@ function readQueueItems(bytes: Uint8Array, decodeInner: ReadInner): Decoded | nu
   }
 }
 
-function decodeBytes(bytes: Uint8Array, remainingDepth: number): Decoded {
-  const decodeInner = (decompressed: Uint8Array) => decodeBytes(decompressed, remainingDepth - 1)
+function decodeBytes(bytes: Uint8Array, remainingDepth: number, onContent?: (content: Uint8Array) => void): Decoded {
+  const decodeInner = (decompressed: Uint8Array): Decoded => {
+    onContent?.(decompressed)
+    return decodeBytes(decompressed, remainingDepth - 1)
+  }
   for (const { read, decompresses } of READERS) {
     if (decompresses && remainingDepth === 0) continue
     const decoded = read(bytes, decodeInner)

@@ -22,6 +22,35 @@ export function parseJson(text: string, maxIndented = MAX_INDENTED): { readonly 
   }
 }
 
+/** A number, true, false or null, or else an empty object or array. */
+const ATOM = /[\w.+-]+|\{\s*\}|\[\s*\]/y
+
+/** Indents valid JSON, and changes nothing but whitespace. Parsing would round numbers, and sort or drop keys. */
+export function indentJson(text: string): string {
+  let indented = ''
+  let depth = 0
+  const lineBreak = (depthChange: number): string => {
+    depth += depthChange
+    return `\n${'  '.repeat(depth)}`
+  }
+  for (let at = 0; at < text.length; ) {
+    const token = tokenAt(text, at)
+    at += token.length
+    if (token === '{' || token === '[') indented += token + lineBreak(1)
+    else if (token === '}' || token === ']') indented += lineBreak(-1) + token
+    else if (token === ',') indented += token + lineBreak(0)
+    else if (token === ':') indented += ': '
+    else indented += token.startsWith('"') ? token : token.replace(/\s/g, '')
+  }
+  return indented
+}
+
+function tokenAt(text: string, at: number): string {
+  if (text[at] === '"') return text.slice(at, closingQuote(text, at + 1) + 1)
+  ATOM.lastIndex = at
+  return ATOM.exec(text)?.[0] ?? text[at]!
+}
+
 /** `text` must be JSON. */
 function quoteInexactNumbers(text: string): string {
   let inString = false

@@ -1,8 +1,9 @@
 import { isUtf8 } from 'node:buffer'
-import type { ValueAt } from '../../znodes/value.ts'
+import { readableValue, type ValueAt } from '../../znodes/value.ts'
+import { sizeText } from '../common/amounts.ts'
 import { decodedText } from '../common/decoded-text.ts'
 import { escapeJsonControls } from '../common/json.ts'
-import { printable } from '../common/style.ts'
+import { printable, type Style } from '../common/style.ts'
 import { dataValue } from '../log/txn-json.ts'
 import { type TreeState, treeStateJson, type ValueJson } from './json.ts'
 
@@ -11,21 +12,36 @@ const HEX_LINE = /.{1,64}/g
 const ESCAPED_BYTE_WIDTH = 4
 const LABEL_WIDTH = 100
 
-/** Formats a value for a terminal: decoded if possible, or else as lines of text or as hex. Never prints raw bytes. */
+/** Formats a value as text: decoded if that was requested, or else as lines or as hex. Never prints raw bytes. */
 export function terminalValueText({ bytes, decoded: stored }: ValueAt): string {
   if (bytes === null) return 'null\n'
   const { decoded, size } = decompressed(stored, bytes.length)
   if (decoded?.kind === 'json') return `${escapeJsonControls(JSON.stringify(decoded.value, null, 2))}\n`
   const width = size * ESCAPED_BYTE_WIDTH + LABEL_WIDTH
   const decodedLine = decoded ? decodedText(decoded, width) : null
-  if (decodedLine !== null) return `${decodedLine}\n`
-  if (bytes.length === 0) return ''
-  if (isUtf8(bytes)) {
-    const lines = Buffer.from(bytes).toString('utf8').split('\n')
-    if (lines.at(-1) === '') lines.pop()
-    return lines.map((line) => `${printable(line)}\n`).join('')
-  }
+  return decodedLine === null ? bytesText(bytes) : `${decodedLine}\n`
+}
+
+/** For a person at a terminal, a compressed value is decompressed and JSON is indented, also without --decode. */
+export function screenValueText(value: ValueAt, { color }: Style): string {
+  if (value.bytes === null || value.redacted) return terminalValueText(value)
+  const { compression, bytes, json } = readableValue(value.bytes)
+  if (json === undefined && value.decoded !== undefined) return terminalValueText(value)
+  const text = json === undefined ? bytesText(bytes) : linesText(escapeJsonControls(json))
+  if (compression === undefined) return text
+  const sizes = `${sizeText(value.bytes.length)} stored, ${sizeText(bytes.length)} decompressed`
+  return `${text}${color.dim(`(${compression}: ${sizes})`)}\n`
+}
+
+function bytesText(bytes: Uint8Array): string {
+  if (isUtf8(bytes)) return linesText(Buffer.from(bytes).toString('utf8'))
   return Buffer.from(bytes).toString('hex').replace(HEX_LINE, '$&\n')
+}
+
+function linesText(text: string): string {
+  const lines = text.split('\n')
+  if (lines.at(-1) === '') lines.pop()
+  return lines.map((line) => `${printable(line)}\n`).join('')
 }
 
 /** The content of a compressed value, if all of it was decoded. Otherwise, the summary of the compression stays. */
