@@ -104,6 +104,7 @@ export abstract class ZkopsCommand extends Command {
   protected followsFiles = false
   /** The server that was found on this host or at an address. */
   protected chosenTarget: ChosenTarget | undefined
+  protected hasAnnouncedTarget = false
   protected targets = new Resolver()
   private readonly copies: MemberCopy[] = []
   private exitsAfterOutput = false
@@ -195,12 +196,15 @@ export abstract class ZkopsCommand extends Command {
   /** Tells the user, once, about a target that the command line does not name. */
   private recordTarget(target: ChosenTarget, flags: OutputFlags): void {
     const isFirstTarget = this.chosenTarget === undefined
-    if (target.isImplicit && isFirstTarget) this.noteChoice(target.description, flags)
+    if (target.isImplicit && isFirstTarget) this.hasAnnouncedTarget = this.noteChoice(target.description, flags)
     this.chosenTarget = target
   }
 
-  private noteChoice(description: string, flags: OutputFlags): void {
-    if (!isUnattended(flags) && !this.isInShell) this.note(`Using ${printable(description)}.`)
+  /** Returns false if the command is meant to be silent. */
+  private noteChoice(description: string, flags: OutputFlags): boolean {
+    if (isUnattended(flags) || this.isInShell) return false
+    this.note(`Using ${printable(description)}.`)
+    return true
   }
 
   /** The ensemble that the flags select, with its credentials. Throws like `Resolver.live`. */

@@ -56,7 +56,6 @@ export abstract class ChangeCommand extends ZkopsCommand {
   ): Promise<PlanResult | ChangeResult> {
     const { plan, refused, findings } = change
     const planResult: PlanResult = this.completed({ plan, refused, findings })
-    const { style } = this.stdoutTerminal
     this.print(this.planText(planResult))
     if (refused !== null) {
       this.repeatIfUnread((errorStyle) => planText(planResult, errorStyle))
@@ -79,7 +78,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
     const hasStopped = applied.stopped !== undefined
     const result: ChangeResult = { ...planResult, outcome: hasStopped ? 'stopped' : 'done', ...applied }
     process.exitCode = hasStopped ? ExitCode.Stopped : ExitCode.Ok
-    this.print(changeText(result, style))
+    this.print(this.resultText(result))
     this.repeatIfUnread((errorStyle) => changeText(result, errorStyle))
     return result
   }
@@ -111,6 +110,10 @@ export abstract class ChangeCommand extends ZkopsCommand {
   /** A plan for files that are read in place names their server, and any other its ensemble. */
   protected planText(result: PlanResult): string {
     return planText(result, this.stdoutTerminal.style, this.targets.shown?.text ?? this.chosenTarget?.description)
+  }
+
+  protected resultText(result: ChangeResult): string {
+    return changeText(result, this.stdoutTerminal.style)
   }
 
   /** Repeats the outcome of a change and its undo command on stderr if stdout is closed. */

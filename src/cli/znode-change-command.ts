@@ -1,4 +1,5 @@
 import { conflictsText, type PreparedZnodes, previewText, type ZnodeChangeDetails } from '../render/znode/change.ts'
+import { isSmallChange, type SmallPlanOptions, smallPlanText, smallResultText } from '../render/znode/small-change.ts'
 import type { ChangeResult, PlanResult } from '../support/change.ts'
 import { ChangeCommand, type ExecutionFlags } from './change-command.ts'
 import type { ChangeFlags } from './flags/znode-change.ts'
@@ -9,6 +10,9 @@ export type ZnodeChangeResult = (PlanResult | ChangeResult) & ZnodeChangeDetails
 export abstract class ZnodeChangeCommand extends ChangeCommand {
   // The manifest generator stops at the first base class that declares no static properties.
   static override enableJsonFlag = true
+
+  /** Set while the change concerns a single znode. */
+  private smallPlan: Omit<SmallPlanOptions, 'target'> | undefined
 
   /** `subtree` is the parsed path argument of a change that includes its descendants. */
   protected changeOptions({ accept = [], rate, ...flags }: ChangeFlags, subtree?: string) {
@@ -24,11 +28,24 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   ): Promise<ZnodeChangeResult> {
     const { style } = this.stdoutTerminal
     const plannedDetails = details()
-    this.print(previewText(plannedDetails, style, change.plan.kind))
+    const isSmall = isSmallChange(change, plannedDetails, style)
+    this.smallPlan = isSmall ? { diff: plannedDetails.diff, showsUndo: flags['dry-run'] } : undefined
+    if (!isSmall) this.print(previewText(plannedDetails, style, change.plan.kind))
     if (change.refused === null || plannedDetails.conflictCount > 1) this.print(conflictsText(plannedDetails, 0, style))
     const result = await this.change(change, flags, confirmation)
     // Applying the change can find further conflicts, so the details are read again.
     this.print(conflictsText(details(), plannedDetails.conflictCount, style))
     return { ...result, ...details() }
+  }
+
+  protected override planText(result: PlanResult): string {
+    if (this.smallPlan === undefined) return super.planText(result)
+    const isTargetOnScreen = this.hasAnnouncedTarget && this.stdoutTerminal.isTTY && this.stderrTerminal.isTTY
+    const target = isTargetOnScreen ? undefined : (this.targets.shown?.text ?? this.chosenTarget?.description)
+    return smallPlanText(result, { ...this.smallPlan, target }, this.stdoutTerminal.style)
+  }
+
+  protected override resultText(result: ChangeResult): string {
+    return this.smallPlan === undefined ? super.resultText(result) : smallResultText(result, this.stdoutTerminal.style)
   }
 }

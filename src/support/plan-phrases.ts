@@ -93,3 +93,10 @@ export const LIMITS = {
 } as const
 
 export const statesLimit = (text: string): boolean => Object.values(LIMITS).some((limit) => text.includes(limit))
+
+/** The notes on what an undo of a change to znodes cannot restore. They are the same in every plan. */
+export const UNDO_LIMITS = {
+  deleted: 'An undo restores values, ACLs and sequence counters, but not zxids, times or versions.',
+  types: 'Servers do not report which znodes are containers or have a TTL, so an undo recreates them as persistent.',
+  overwritten: 'An undo writes the old content again. It cannot restore versions, zxids or times.',
+} as const

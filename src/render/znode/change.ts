@@ -21,7 +21,7 @@ const omissionLine = (count: number, noun: string): string =>
 /** Formats the preview above the plan: the first writes of each kind, or the diff of a single value. */
 export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style: Style, kind?: string): string {
   if (changes.length === 0) return ''
-  if (diff !== undefined) return valueDiffText(diff, style)
+  if (diff !== undefined) return `value: ${diffSizesText(diff)}\n${diffLinesText(diff, style)}`
   // The plan itself names a single znode, and counts its missing parents.
   if (changes.length === 1 || kind === 'znode create') return ''
   const parts = (['create', 'set', 'setacl', 'delete'] as const).map((op) => {
@@ -36,13 +36,16 @@ export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style
   return parts.join('')
 }
 
-function valueDiffText({ beforeBytes, afterBytes, hidden, lines }: ValueDiff, { color }: Style): string {
+export function diffSizesText({ beforeBytes, afterBytes, hidden }: ValueDiff): string {
   const size = (bytes: number | null) => (bytes === null ? 'null' : sizeText(bytes))
   const hiddenReasons = { secret: ' (redacted; pass --show-secrets to see the diff)', binary: ' (binary)' }
-  const body = lines.map(
-    ({ sign, text }) => `${(sign === '+' ? color.green : color.red)(`${sign} ${printable(text)}`)}\n`,
-  )
-  return `value: ${size(beforeBytes)} -> ${size(afterBytes)}${hidden === null ? '' : hiddenReasons[hidden]}\n${body.join('')}`
+  return `${size(beforeBytes)} -> ${size(afterBytes)}${hidden === null ? '' : hiddenReasons[hidden]}`
+}
+
+export function diffLinesText({ lines }: ValueDiff, { color }: Style): string {
+  return lines
+    .map(({ sign, text }) => `${(sign === '+' ? color.green : color.red)(`${sign} ${printable(text)}`)}\n`)
+    .join('')
 }
 
 /** Formats the conflicts, starting at index `from`. */

@@ -9,6 +9,7 @@ import type { Target } from '../../../ensemble/inventory/target.ts'
 import { flagsWithoutChroot } from '../../../ensemble/session.ts'
 import { LOSES_NOTHING, type Loss, type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { UNDO_LIMITS } from '../../../support/plan-phrases.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { PlanContext } from './plan-context.ts'
 
@@ -128,15 +129,10 @@ function lostMetadataNotes({ observed, edits: { phases }, kind }: PlanContext): 
   const recreates = phases.create.count > 0 && !createsNewZnodes
   if (recreates) notes.push(`The client API cannot restore ${LOST_FIELDS}: created znodes get new ones.`)
   if (recreates && kind === 'znode undo') notes.push(`${TYPES_UNREPORTED}, so all are recreated as persistent.`)
-  if (phases.delete.count > 0) {
-    notes.push(
-      `An undo restores values, ACLs and sequence counters, but not ${LOST_FIELDS}.`,
-      `${TYPES_UNREPORTED}, so an undo recreates them as persistent.`,
-    )
-  }
+  if (phases.delete.count > 0) notes.push(UNDO_LIMITS.deleted, UNDO_LIMITS.types)
 
   // The write that replaces a provisional ACL overwrites nothing that existed before.
   const overwrites = phases.set.count + phases.grant.count + phases.restrict.count > observed.provisional.count
-  if (overwrites) notes.push('An undo writes the old content again. It cannot restore versions, zxids or times.')
+  if (overwrites) notes.push(UNDO_LIMITS.overwritten)
   return notes
 }
