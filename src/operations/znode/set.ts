@@ -66,7 +66,9 @@ export async function planSet(connection: Connection, options: SetOptions): Prom
 }
 
 function planMissing(connection: Connection, options: SetOptions): Promise<PreparedZnodes> {
-  if (!options.create) throw noZnode(options.path)
+  // --create excludes --edit and --if-version.
+  const mayCreate = options.data !== undefined && options.ifVersion === undefined
+  if (!options.create) throw noZnode(options.path, mayCreate ? 'Pass --create to create it.' : undefined)
   const createDefaults = { acl: undefined, container: false, ttlMs: undefined }
   return planCreate(connection, { ...options, ...createDefaults, data: options.data ?? null, parents: true })
 }

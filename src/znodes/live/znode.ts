@@ -55,12 +55,15 @@ export function noAccess(path: string): ZkopsError {
   return new ZkopsError('input.not-readable', `cannot read ${path}: permission denied by its ACL`, { hint })
 }
 
-export function noZnode(path: string): ZkopsError {
+export function noZnode(path: string, hint: string = missingZnodeHint(path)): ZkopsError {
+  return new ZkopsError('input.no-znode', `${path} does not exist on the servers`, { hint })
+}
+
+function missingZnodeHint(path: string): string {
   const limited = /^\/zookeeper\/quota(\/.*)/.exec(path)?.[1]
-  return new ZkopsError('input.no-znode', `${path} does not exist on the servers`, {
-    hint:
-      limited !== undefined ? `No quota is set on ${limited}.` : 'Run "zkops znode ls" to list the existing znodes.',
-  })
+  if (limited !== undefined) return `No quota is set on ${limited}.`
+  if (path.includes('*')) return 'To select znodes by a pattern, pass --match to "zkops find" or "zkops rm -r".'
+  return 'Run "zkops znode ls" to list the existing znodes.'
 }
 
 export function cannotSync(): ZkopsError {

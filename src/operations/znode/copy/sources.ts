@@ -1,6 +1,6 @@
 /* The subtrees that "znode cp" writes to an ensemble. */
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { Connection } from '../../../change/znodes/connection.ts'
 import { counterOf } from '../../../change/znodes/sequence.ts'
 import { record, tally, tallyText } from '../../../change/znodes/tally.ts'
@@ -77,16 +77,22 @@ export function fileSource(root: string, packetBytes: number): SubtreeSource {
   const source = { file: resolve(root) }
   const znodes = storedZnodes(root)
   const oversized = tally<string>()
+  const gitDirectories = tally<string>()
   function* records(): Generator<ZnodeRecord> {
     for (const znode of znodes) {
       if (storedSize(znode) > packetBytes) record(oversized, znode.file!)
+      if (znode.path.endsWith('/.git')) record(gitDirectories, join(root, znode.path))
       if (oversized.count === 0) {
         yield { path: znode.path, type: 'persistent', data: storedValue(znode), acl: undefined }
       }
     }
   }
   const extras: SubtreeSource['extras'] = () => {
-    if (oversized.count === 0) return { base: { source } }
+    // Nothing is skipped, because a download and its upload must give the same tree.
+    const notes = gitDirectories.first
+      .slice(0, 1)
+      .map((path) => `This also uploads ${path}. To leave it out, copy the output of "git archive".`)
+    if (oversized.count === 0) return { base: { source }, notes }
     const why = `the size of ${tallyText(oversized, 'file')} exceeds ${packetBytes} bytes. If the servers have a higher jute.maxbuffer, pass --jute-maxbuffer`
     return { base: { source }, refused: refusal('value-too-large', why) }
   }
