@@ -31,7 +31,7 @@ import type { Program, QuickConfig } from './program.ts'
 import { abortOnSignals } from './signals.ts'
 import { exitProcess, isAnyTerminalHungUp } from './terminal/exit.ts'
 import { plainProgress, terminalProgress } from './terminal/progress.ts'
-import { escapingSink, openSink, type Sink, writeAll } from './terminal/stdout.ts'
+import { escapingSink, openSink, type Redirection, type Sink, writeAll } from './terminal/stdout.ts'
 import { type Terminal, terminalOf } from './terminal/terminal.ts'
 
 const STDOUT_FD = 1
@@ -110,6 +110,7 @@ export abstract class ZkopsCommand extends Command {
   private exitsAfterOutput = false
   private isTextOutput = true
   protected isInShell = false
+  protected redirection: Redirection | undefined
 
   private readonly controller = new AbortController()
   private sink: Sink | undefined
@@ -136,8 +137,10 @@ export abstract class ZkopsCommand extends Command {
   }
 
   /** Runs the command as one line of a shell, which owns the signals, the process and the target. Sets `process.exitCode`. */
-  async runInShell(signal: AbortSignal, targets: Resolver): Promise<void> {
+  async runInShell(signal: AbortSignal, targets: Resolver, redirection?: Redirection): Promise<void> {
     this.targets = targets
+    this.redirection = redirection
+    this.sink = redirection?.sink
     onAbort(signal, () => this.controller.abort(interrupted()))
     this.isInShell = true
     resetStartTime()
@@ -145,7 +148,8 @@ export abstract class ZkopsCommand extends Command {
       const result = await this.run()
       if (this.jsonEnabled()) this.logJson(result)
     } catch (error) {
-      await this.catch(error)
+      const isCutShort = this.signal.aborted && redirection?.closed.aborted
+      if (!isCutShort) await this.catch(error)
     } finally {
       this.sink?.flush()
     }
@@ -233,7 +237,7 @@ export abstract class ZkopsCommand extends Command {
   }
 
   protected get stdoutTerminal(): Terminal {
-    const terminal = terminalOf(process.stdout, this.globals)
+    const terminal = terminalOf(this.redirection === undefined ? process.stdout : {}, this.globals)
     return { ...terminal, style: { ...terminal.style, advice: (text) => this.advice(text) } }
   }
 

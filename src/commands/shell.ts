@@ -2,9 +2,9 @@ import { ChangeCommand } from '../cli/change-command.ts'
 import { LIVE, liveContext, liveOptions } from '../cli/flags/live.ts'
 import { SECRETS } from '../cli/flags/value.ts'
 import { type EnteredLogin, LoginResolver } from '../cli/login-resolver.ts'
-import { ShellCommand } from '../cli/shell-command.ts'
+import { PIPES, ShellCommand } from '../cli/shell-command.ts'
 import { isInteractive } from '../cli/terminal/read-lines.ts'
-import { SHELL_HELP, SHELL_VERBS, shellLine } from '../cli/words/shell-line.ts'
+import { isChangeLine, SHELL_HELP, SHELL_VERBS, shellLine } from '../cli/words/shell-line.ts'
 import { isLoginFlag, isTargetFlag, type Token, tokenize, wordsOf } from '../cli/words/tokens.ts'
 import { addToHistory, readHistory } from '../operations/znode/shell/history.ts'
 import { openShellSession, type ShellSession } from '../operations/znode/shell/session.ts'
@@ -19,7 +19,7 @@ export default class Shell extends ShellCommand {
   static override summary = 'Browse and change a running ensemble in an interactive shell.'
   static override description = [
     'Run the znode commands and the verbs of zkCli.sh in one session, with cd, history and completion of paths. Type "help" to list them. Each change shows its plan and asks, and "undo" reverts it. After a lost connection, the shell reconnects.',
-    'Commands can also be piped in. The exit code is then that of the first command that failed.',
+    'The output of a command that reads can go to a program (|) or a file (>, >>). Commands can also be piped in. The exit code is then that of the first command that failed.',
   ].join('\n\n')
   static override examples = [
     {
@@ -32,7 +32,7 @@ export default class Shell extends ShellCommand {
     },
   ]
   static override related = ['znode ls', 'znode set', 'znode undo', 'snapshot shell']
-  static override flags = { execute, 'dry-run': dryRun, ...SECRETS, ...LIVE }
+  static override flags = { execute, 'dry-run': dryRun, ...PIPES, ...SECRETS, ...LIVE }
   protected override readonly jsonAlternative: string = '--json on a line of the shell'
 
   private session: ShellSession | undefined
@@ -46,6 +46,8 @@ export default class Shell extends ShellCommand {
     if (isInteractive()) this.note('Type "help" to list the commands, and press Tab to complete a path.')
     await this.interpret({
       ...this.position,
+      allowsPipes: this.argv.includes('--pipes'),
+      isChange: (words) => isChangeLine(words, this.program),
       prompt: () => `${this.targetName} ${this.position.path()}`,
       evaluate: (words, signal) => this.evaluate(words, signal),
       history: isInteractive() ? readHistory() : [],
@@ -84,7 +86,7 @@ export default class Shell extends ShellCommand {
     }
     const line = await shellLine(words, { cwd: this.position.path(), flags: this.inheritedFlags }, this.program)
     const command = await this.program.create(line)
-    await command.runInShell(signal, this.targets)
+    await command.runInShell(signal, this.targets, this.redirection)
   }
 
   private async logIn(scheme: string | undefined, credentials = ''): Promise<void> {

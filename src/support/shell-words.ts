@@ -30,10 +30,30 @@ function unquoted(part: string): string {
   return isEscaped ? part[1]! : part.replace(QUOTATION, '$2')
 }
 
+/** A word as it was typed, with its quotes, and its position in the line. */
+export interface TypedWord {
+  readonly text: string
+  readonly at: number
+}
+
+function posixTypedWords(line: string): TypedWord[] {
+  const words: TypedWord[] = []
+  for (const { 0: part, index } of line.matchAll(POSIX_PART)) {
+    if (/^\s/.test(part)) continue
+    const last = words.at(-1)
+    if (last !== undefined && last.at + last.text.length === index)
+      words[words.length - 1] = { ...last, text: last.text + part }
+    else words.push({ text: part, at: index })
+  }
+  return words
+}
+
 /** How an interactive shell of zkops splits a line, and how it writes a completed path. */
 export interface LineSyntax {
   /** `isUnbalanced` says that a quote has no end. */
   split(line: string): ShellWords & { readonly isUnbalanced?: boolean }
+  /** One entry for each word of `split`. */
+  typedWords(line: string): readonly TypedWord[]
   /** The word in which the line ends, as it was typed and as it is meant. Both are empty after a space. */
   lastWord(line: string): readonly [typed: string, word: string]
   /** Writes the paths that complete a word alike, so that they keep their common start. */
@@ -42,11 +62,12 @@ export interface LineSyntax {
 
 export const POSIX_SYNTAX: LineSyntax = {
   split: shellWords,
+  typedWords: posixTypedWords,
   lastWord(line) {
     const { words, open } = shellWords(line)
     return [/(?:\\.|[^\s\\])*$/s.exec(line)![0], open ? words.at(-1)! : '']
   },
-  escape: (paths) => paths.map((path) => path.replace(/[\s\\'"]/g, '\\$&')),
+  escape: (paths) => paths.map((path) => path.replace(/[\s\\'"*?]|^[|>]/g, '\\$&')),
 }
 
 /**
@@ -71,6 +92,7 @@ export const ZKCLI_SYNTAX: LineSyntax = {
       isUnbalanced: matches.some(lacksClosingQuote),
     }
   },
+  typedWords: (line) => [...line.matchAll(ZKCLI_WORD)].map(({ 0: text, index }) => ({ text, at: index })),
   lastWord(line) {
     const matches = [...line.matchAll(ZKCLI_WORD)]
     const unfinished = matches.find(lacksClosingQuote)
@@ -82,7 +104,7 @@ export const ZKCLI_SYNTAX: LineSyntax = {
     return ZKCLI_SYNTAX.split(line).open ? [matches.at(-1)![0], zkCliWord(matches.at(-1)!)] : ['', '']
   },
   escape(paths) {
-    const needsQuotes = paths.some((path) => /^['"]|[ \t]/.test(path))
+    const needsQuotes = paths.some((path) => /^['"|>]|[ \t]/.test(path))
     return paths.map((path) => (needsQuotes ? `"${path.replaceAll('"', '\\"')}"` : path))
   },
 }

@@ -1,19 +1,22 @@
 /* What the live shell and the snapshot shell share: the current znode, and the completion of commands and paths. */
 
 import { posix } from 'node:path'
+import { pathGlob } from '../support/path-glob.ts'
 import type { LineSyntax } from '../support/shell-words.ts'
 import { childPath } from '../support/znode-path.ts'
 import { isAbsent, requireFound, type TreeSource } from './source.ts'
 
 export type Completions = readonly [candidates: string[], word: string]
 
-export interface Navigation extends Pick<LineSyntax, 'split'> {
+export interface Navigation extends Pick<LineSyntax, 'split' | 'typedWords'> {
   /** The current znode. */
   path(): string
   /** Without a path, this goes to the root, and with "-" back. Throws `usage` and `input.*`. */
   cd(path: string | undefined): Promise<void>
   /** Returns the completions of the last word of the line, and that word. */
   complete(line: string): Promise<Completions>
+  /** The paths that match `*` and `?` in a path. Empty if a znode has that very name. Throws `input.*`. */
+  expand(pattern: string): Promise<readonly string[]>
 }
 
 const MAX_CANDIDATES = 200
@@ -25,7 +28,12 @@ export function navigation(source: () => TreeSource, commands: readonly string[]
   let previous = '/'
   return {
     split: syntax.split,
+    typedWords: syntax.typedWords,
     path: () => cwd,
+    async expand(pattern) {
+      const isLiteral = !isAbsent(await source().stat(posix.resolve(cwd, pattern)))
+      return isLiteral ? [] : matchingPaths(source(), cwd, pattern)
+    },
     async cd(path = '/') {
       const target = path === '-' ? previous : posix.resolve(cwd, path)
       requireFound(source(), target, await source().stat(target))
@@ -40,6 +48,26 @@ export function navigation(source: () => TreeSource, commands: readonly string[]
       return [await pathCandidates(source(), cwd, word, syntax), typedWord]
     },
   }
+}
+
+async function matchingPaths(source: TreeSource, cwd: string, pattern: string): Promise<readonly string[]> {
+  let paths = [pattern.startsWith('/') ? '/' : cwd]
+  for (const part of pattern.split('/').filter(Boolean)) {
+    const matchesBelow: string[][] = []
+    for (const parent of paths) matchesBelow.push(await matchingChildren(source, parent, part))
+    paths = matchesBelow.flat()
+  }
+  return paths
+}
+
+async function matchingChildren(source: TreeSource, parent: string, pattern: string): Promise<string[]> {
+  if (!/[*?]/.test(pattern)) {
+    const path = posix.resolve(parent, pattern)
+    return isAbsent(await source.stat(path)) ? [] : [path]
+  }
+  // A parent that may not be read is an error, because its matches would be missing without notice.
+  const names = requireFound(source, parent, await source.children(parent))
+  return names.filter(pathGlob(pattern)).map((name) => childPath(parent, name))
 }
 
 /** Splits `word` at its last slash, and lists the children of the first part that start with the second. */

@@ -1,6 +1,7 @@
-import { createInterface } from 'node:readline'
+import { createInterface, type Interface } from 'node:readline'
 import { addAbortSignal } from 'node:stream'
 import { LIMITS, tooLarge } from '../../support/limits.ts'
+import { type KeyListener, withHistorySearch } from './history-search.ts'
 
 export interface LineReader {
   prompt(): string
@@ -80,6 +81,7 @@ function prompt(reader: LineReader, partialLine: string, signal: AbortSignal): P
     completer: (line: string, done: (error: null, result: [string[], string]) => void) =>
       void reader.complete(line).then((result) => done(null, [...result])),
   })
+  addHistorySearch(editor, reader.history)
   return new Promise((resolve) => {
     const finish = (nextLineStart: string): void => {
       resolve({ lines, partialLine: nextLineStart })
@@ -99,4 +101,14 @@ function prompt(reader: LineReader, partialLine: string, signal: AbortSignal): P
     editor.prompt()
     editor.write(partialLine)
   })
+}
+
+/** Puts the search between the keyboard and a new editor, whose listener is the last one. */
+function addHistorySearch(editor: Interface, history: readonly string[]): void {
+  const edit = process.stdin.listeners('keypress').at(-1) as KeyListener | undefined
+  // With TERM=dumb, the editor takes no control keys.
+  if (edit === undefined || process.env.TERM === 'dumb') return
+  const listener = withHistorySearch(editor, history, edit)
+  process.stdin.off('keypress', edit).on('keypress', listener)
+  editor.once('close', () => process.stdin.off('keypress', listener))
 }

@@ -13,6 +13,19 @@ export interface Sink {
   flush(): void
 }
 
+/** Where a shell sends the output of a command, in place of stdout. */
+export interface Redirection {
+  readonly sink: Sink
+  /** Fires if the output is no longer read. */
+  readonly closed: AbortSignal
+  /** Values are written as lines of text, and not byte for byte. */
+  readonly wantsLines?: boolean
+}
+
+/** Whether a shell writes a value byte for byte. */
+export const takesBytes = (redirection: Redirection | undefined): boolean =>
+  redirection !== undefined && !redirection.wantsLines
+
 const RETRY_MS = 1
 const BUFFER_BYTES = 1 << 20
 /** Chunks of at least this size bypass the buffer, because copying them costs more than an extra system call. */

@@ -18,6 +18,7 @@ export interface TerminalOptions {
 /** For a terminal that does not report its size. */
 export const DEFAULT_COLUMNS = 80
 
+type Stream = Partial<Pick<NodeJS.WriteStream, 'isTTY' | 'columns'>>
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** In order of precedence: `--no-color`, a non-empty NO_COLOR, FORCE_COLOR, TERM=dumb, and `isTTY`. */
@@ -36,7 +37,7 @@ export function usesUnicode(env: Environment): boolean {
 }
 
 export function terminalOf(
-  stream: NodeJS.WriteStream,
+  stream: Stream,
   { color, verbose = false }: TerminalOptions,
   env: Environment = process.env,
 ): Terminal {
@@ -46,7 +47,7 @@ export function terminalOf(
   return { isTTY, width, style }
 }
 
-function widthOf(stream: NodeJS.WriteStream, env: Environment): number | undefined {
+function widthOf(stream: Stream, env: Environment): number | undefined {
   const forcedWidth = Number.parseInt(env.OCLIF_COLUMNS ?? env.COLUMNS ?? '', 10)
   if (forcedWidth > 0) return forcedWidth
   return stream.isTTY === true ? stream.columns || DEFAULT_COLUMNS : undefined

@@ -12,7 +12,20 @@ import { helpLine, type Translated, translate, type Vocabulary } from './transla
 /** The commands that may run in the shell. All others assume that they have the process to themselves. */
 const RUNS_IN_SHELL = /^(znode[: ]|ensemble[: ](status|metrics|connections|sessions|watches)|reconfig:show|help$)/
 const TAKES_VALUE = ['znode:create', 'znode:set']
-const BUILT_IN = ['cd', 'pwd', 'history', 'redo', 'connect', 'addauth', 'whoami', 'config', 'help', 'exit', 'quit']
+const BUILT_IN = [
+  'cd',
+  'pwd',
+  'history',
+  'redo',
+  'clear',
+  'connect',
+  'addauth',
+  'whoami',
+  'config',
+  'help',
+  'exit',
+  'quit',
+]
 
 const isShellCommand = (meaning: Meaning): boolean => typeof meaning === 'string' && RUNS_IN_SHELL.test(meaning)
 
@@ -31,12 +44,14 @@ watch [-R] PATH        status                mntr            config
 create PATH [VALUE]    set PATH VALUE        edit PATH       setAcl PATH ACL
 rm [-r] PATH           cp SOURCE TARGET      undo
 
-cd [PATH]              pwd                   history         redo NUMBER
+cd [PATH]              pwd                   history         redo NUMBER     clear
 connect HOST:PORT      addauth digest USER[:PASSWORD]        whoami     exit
 
 Paths are relative to the current znode, and Tab completes them. In cp, a local
 path begins with "file:". A change shows its plan and asks. Ctrl-C ends the
-running command. For all flags of a command, type "help COMMAND".
+running command, and Ctrl-R searches the history. Commands that read take
+wildcards (get /a/*), "| PROGRAM", "> FILE" and ">> FILE". For all flags of a
+command, type "help COMMAND".
 `
 
 export interface ShellState {
@@ -79,6 +94,13 @@ export async function shellLine(
   const words = id === 'znode:cp' ? tokens.flatMap((token) => resolveCopyArgument(token, cwd)) : wordsOf(tokens)
   const addedFlags = [...(isDash ? ['--data=-'] : []), ...wordsOf(inheritedFlags(flags, commandFlags, argv))]
   return { id, argv: withFlags(words, addedFlags) }
+}
+
+/** Whether the line may have a value or a password among its arguments. An unknown command counts as a change. */
+export async function isChangeLine(words: readonly string[], { ids, syntaxOf }: Vocabulary): Promise<boolean> {
+  if (['pwd', 'history', 'whoami'].includes(words[0]!)) return false
+  const { id } = findCommand(ids, normalizeShellWords(words))
+  return !ids.includes(id) || 'execute' in (await syntaxOf(id)).flags
 }
 
 const readsInput = ({ flag, value, words }: Token): boolean => flag !== '--data' && (value ?? words[0]) === '-'

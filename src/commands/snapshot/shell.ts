@@ -1,6 +1,7 @@
 import { TREE, TREE_INPUT_ARG } from '../../cli/flags/tree.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
-import { ShellCommand } from '../../cli/shell-command.ts'
+import { PIPES, ShellCommand } from '../../cli/shell-command.ts'
+import { takesBytes } from '../../cli/terminal/stdout.ts'
 import { openInput } from '../../input/open.ts'
 import { shellIn } from '../../operations/snapshot/browse/shell.ts'
 import { shellText } from '../../render/snapshot/shell.ts'
@@ -24,7 +25,7 @@ export default class SnapshotShell extends ShellCommand {
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot stat', 'snapshot tree', 'snapshot show']
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG }
-  static override flags = { ...SECRETS, ...TREE }
+  static override flags = { ...PIPES, ...SECRETS, ...TREE }
   protected override readonly jsonAlternative: string = 'ls, stat, tree or du'
 
   async run(): Promise<void> {
@@ -34,11 +35,14 @@ export default class SnapshotShell extends ShellCommand {
     const shell = shellIn(source)
     await this.interpret({
       ...shell,
+      allowsPipes: flags.pipes,
       evaluate: async (words) => {
         const response = await shell.evaluate(words)
         const shouldRedact = response.kind === 'value' && !flags['show-secrets']
         const shownResponse = shouldRedact ? { ...response, value: withoutSecret(response.value) } : response
-        this.output.write(shellText(shownResponse, source, this.stdoutTerminal.style))
+        const value = shownResponse.kind === 'value' ? shownResponse.value : undefined
+        const isExact = value !== undefined && value.decoded === undefined && takesBytes(this.redirection)
+        this.output.write(isExact ? (value.bytes ?? '') : shellText(shownResponse, source, this.stdoutTerminal))
       },
     })
   }

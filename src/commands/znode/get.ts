@@ -2,6 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, STAT, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
+import { takesBytes } from '../../cli/terminal/stdout.ts'
 import { valuesBelow } from '../../operations/znode/list.ts'
 import type { SubtreeValuesJson } from '../../render/znode/json.ts'
 import { statText } from '../../render/znode/text.ts'
@@ -60,7 +61,7 @@ export default class ZnodeGet extends ZkopsCommand {
 
   private printValue(value: ValueAt, wantsText: boolean): void {
     const { style, isTTY } = this.stdoutTerminal
-    const isText = wantsText || this.isInShell
+    const isText = wantsText || (this.isInShell && !takesBytes(this.redirection))
     if (isTTY) this.print(screenValueText(value, style))
     else if (isText) this.print(terminalValueText(value))
     else if (value.bytes === null) this.note('The value is null.')

@@ -8,6 +8,7 @@ import { withSession } from '../../../src/net/client/session.ts'
 import { locate } from '../../../src/sandbox/locate.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { rowsOf, SCREEN_ROWS } from '../../helpers/assertions/screen-rows.ts'
 import { createCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
 import { inPty } from '../../helpers/cli/pty.ts'
 import { BIN, run } from '../../helpers/cli/run.ts'
@@ -74,6 +75,13 @@ async function type(line, expected = 0) {
   const { exitCode, stdout, stderr } = await run('sh', ['-c', line], { cwd, env })
   expect(exitCode, `${line}\n${stdout}${stderr}`).toBe(expected)
   return stdout + stderr
+}
+
+/** What a command prints on a terminal of 80 columns, without colours. */
+async function screenOf(line) {
+  const pty = inPty(['sh', '-c', line], { cwd, env: { ...env, NO_COLOR: '1' } })
+  expect((await pty.end).code, pty.output()).toBe(0)
+  return pty.output().replace(/\x1b\[[\d?]*[A-Za-z]|\r/g, '')
 }
 
 function terminal(line) {
@@ -261,6 +269,51 @@ describe('in a terminal', () => {
     expect(history).toBe('cd /t\nget "with blank"\nwatch -R\nls\n')
   })
 
+  test('the shell has pipes, redirection, wildcards and a history search', async () => {
+    const bytes = Buffer.of(0, 255, 10, 13)
+    await create({ '/p': null, '/p/a': 'one', '/p/b': 'two', '/p/bytes': bytes })
+    using shell = terminal(`XDG_STATE_HOME=${cwd}/state exec zkops shell -y`)
+    await shell.shows('/> ')
+    await shell.press('get /p/a | tr a-z A-Z\r', /ONE.*\/> /s)
+    await shell.press('get /p/bytes > value\r', /value\n.*\/> /s)
+    await shell.press('get /p/? >> value\r', /value\n.*\/> /s)
+    const appended = Buffer.from('/p/a:\none\n/p/b:\ntwo\n')
+    expect(readFileSync(join(cwd, 'value'))).toEqual(Buffer.concat([bytes, appended]))
+    await shell.press('get /missing > value\r', /does not exist.*\/> /s)
+    expect(readFileSync(join(cwd, 'value'))).toEqual(Buffer.concat([bytes, appended]))
+
+    await shell.press('set /p/a >new\r', /done: .*\/> /s)
+    await shell.press('\x12tr a', "'tr a': get /p/a | tr")
+    await shell.press('\r', />NEW.*\/> /s)
+    await shell.press('watch /p | head -n 1\r', /exists.*\/> /s)
+
+    expect(await type(`echo 'ls /p | touch ran' | zkops shell`, 2)).toContain('--pipes')
+    expect(existsSync(join(cwd, 'ran'))).toBe(false)
+    expect(await type(`echo 'ls /p | wc -l' | zkops shell --pipes`)).toBe('3\n')
+  })
+
+  test('a change takes five lines, a value is formatted, and a pipe gets its bytes', async () => {
+    const stored = gzipSync('{"id":12345678901234567890}')
+    await create({ '/five': 'old', '/gz': stored })
+    const changed = await screenOf('zkops set /five new -y')
+    expect(changed).toMatch(/^Plan: znode set \/five: "old" -> "new"\n.*\ndone: .*\nundo with: .*\n$/)
+    expect(await screenOf('zkops get /gz')).toMatch(/^\{\n {2}"id": 12345678901234567890\n\}\n\(gzip: /)
+    await screenOf('zkops get /gz | cat >stored')
+    expect(readFileSync(join(cwd, 'stored'))).toEqual(stored)
+  })
+
+  test('metrics fit the screen, and logs omit the probes', async () => {
+    const named = `--ensemble ${server.status.name}`
+    const metrics = await screenOf(`zkops metrics ${named}`)
+    expect(metrics).toMatch(/^zk_server_state +standalone$.*^\d{3} more metrics/ms)
+    expect(rowsOf(metrics)).toBeLessThan(SCREEN_ROWS)
+
+    const logs = await screenOf(`zkops logs ${named}`)
+    expect(logs).toMatch(/^Server 1 logs to .*^\d+ lines? of status queries and zkops sessions omitted/ms)
+    expect(logs).not.toContain('Processing srvr')
+    expect(await type(`zkops logs ${named}`)).toContain('Processing srvr')
+  })
+
   test('a value from a pipe is confirmed on the keyboard', async () => {
     using session = terminal('printf piped | zkops put /piped')
     await session.shows('[y/N] ')
@@ -310,6 +363,7 @@ test('cp does not guess between a local directory and a znode, and puts a file b
 
   await type('printf new >schema.xml && zkops cp schema.xml /set -y && zkops cp schema.xml /set/a -y')
   expect(await Promise.all(['/set', '/set/schema.xml', '/set/a'].map(valueAt))).toEqual(['own', 'new', 'new'])
+  expect(await type('mkdir saved/.git && zkops cp -r saved /set --dry-run')).toContain('also uploads saved/.git')
 })
 
 test('mkdir -p accepts an existing path, unless something was to be written', async () => {
@@ -354,6 +408,7 @@ test('metrics come from the AdminServer, or else from srvr', async () => {
   expect(await type(`zkops metrics 'znode*count' ${tls}`)).toMatch(
     /^METRIC.*\nzk_znode_count +\d+\n.*only the metrics of srvr/,
   )
+  expect(await type(`zkops metrics state version ${tls}`)).toMatch(/^zk_version +3\..*^zk_server_state +standalone$/ms)
   expect(await type('zkops 4lw srvr')).toMatch(/^Zookeeper version/)
   expect(await type('zkops envi', 1)).toMatch(/Add\s+mntr,conf,envi\s+to\s+the\s+commands/)
   await type('zkops 4lw srst', 2)

@@ -26,7 +26,7 @@ export interface Shell extends Navigation {
   evaluate(words: readonly string[]): Promise<ShellResult>
 }
 
-const SHELL_COMMANDS = ['ls', 'cd', 'cat', 'stat', 'tree', 'find', 'du', 'pwd', 'help', 'exit'] as const
+const SHELL_COMMANDS = ['ls', 'cd', 'cat', 'stat', 'tree', 'find', 'du', 'pwd', 'clear', 'help', 'exit'] as const
 
 const TREE_DEPTH = 2
 const TREE_CHILDREN = 20

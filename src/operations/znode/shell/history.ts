@@ -7,7 +7,7 @@ import { stateDirectory } from '../../../support/state-directory.ts'
 const MAX_LINES = 500
 /** Any other line may contain a value or a password. */
 const ONLY_PATHS =
-  /^(cd|ls|ll|get|cat|stat|getAcl|tree|du|watch|edit|cp|rm|delete|deleteall)( +(-[a-tR]{1,2}|[^\s-]\S*))* *$/
+  /^(cd|ls|ll|get|cat|stat|getAcl|tree|du|watch|edit|cp|rm|delete|deleteall)( +(-[a-tR]{1,2}|[^\s|>-]\S*))* *$/
 
 const historyFile = (): string => join(stateDirectory('shell'), 'history')
 
