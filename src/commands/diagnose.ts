@@ -73,7 +73,10 @@ export default class Diagnose extends ZkopsCommand {
     const zone = flags['time-zone']
     const timeZone = zone === undefined ? undefined : { name: zone, zone: parseTimeZone(zone) }
     const options = liveOptions({ ...flags, config: undefined })
-    const liveTarget = async () => ({ ...(await this.targets.live(options)), state: flags.state })
+    const liveTarget = async () => ({
+      ...(await this.targets.live({ ...options, mayLackClientPort: evidence === 'hosts' })),
+      state: flags.state,
+    })
     const paths = [...(argv as string[])]
     const evidence = flags.collect ? 'hosts' : await this.defaultEvidence(paths, options)
     const hasCollectFlag = flags.since !== undefined || flags.save !== undefined
@@ -98,7 +101,6 @@ export default class Diagnose extends ZkopsCommand {
       paths,
       // A bundle contains its own health check.
       live: evidence === 'ports' ? await liveTarget() : undefined,
-      inventory: flags.inventory,
       collected: bundle?.target,
       timeZone,
       withWriteRates: flags.html !== undefined,

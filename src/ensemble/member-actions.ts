@@ -218,7 +218,7 @@ export function noCommandError(
 ): ZkopsError {
   const way = wayToCommand(supervisor, fields)
   return new ZkopsError('usage', `server ${id} cannot be ${what}: ${whyOf(supervisor)}`, {
-    hint: `${capitalized(way === GET_ROOT ? way : alternative + way)}.`,
+    hint: supervisor.doubtRemedy ?? `${capitalized(way === GET_ROOT ? way : alternative + way)}.`,
   })
 }
 

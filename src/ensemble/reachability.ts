@@ -2,12 +2,13 @@
 
 import type { Ensemble } from '../config/ensemble.ts'
 import { type ObservedMember, platformOf, routeFailureOf, servesInEnsemble, stateOf } from '../net/observe/model.ts'
+import { isKnownDown } from '../net/platform/model.ts'
 import { isCutOff, isUnreached } from './outage.ts'
 import type { Overview } from './overview.ts'
 import { isServingVoter, syncedObservers, syncedVoters, votesOf, votingMembers } from './votes.ts'
 
 const isSilent = ({ answer }: ObservedMember): boolean => answer === null
-const isStopped = (member: ObservedMember): boolean => platformOf(member)?.state === 'down'
+const isStopped = (member: ObservedMember): boolean => isKnownDown(platformOf(member))
 export const isStalled = ({ failures }: ObservedMember): boolean => failures.at(-1)?.stalled === true
 
 /** Returns a member that serves although the responding members lack a quorum or a leader. */

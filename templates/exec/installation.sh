@@ -58,7 +58,8 @@ find_candidates() {
 }
 
 show_units() {
-  limited systemctl show --all --no-pager -p Id,LoadState,ActiveState,SubState,UnitFileState,FragmentPath,DropInPaths,SourcePath \
+  limited env TZ=UTC systemctl show --all --no-pager -p Id,LoadState,ActiveState,SubState,UnitFileState,FragmentPath,DropInPaths,SourcePath \
+    -p NRestarts,InactiveExitTimestamp,ActiveExitTimestampMonotonic,ExecMainStartTimestampMonotonic,ExecMainExitTimestampMonotonic \
     -p Type,RemainAfterExit,Transient,MainPID,ControlPID,ControlGroup,PIDFile,ExecStart,ExecStartEx,WorkingDirectory \
     -p User,Group,SupplementaryGroups,DynamicUser,Environment,EnvironmentFile,EnvironmentFiles -- "$@"
 }

@@ -1,7 +1,7 @@
 /* Starts servers together, waits until they serve, and explains a start that fails. */
 
 import { surveyHost } from '../../hosts/survey/survey.ts'
-import type { ObservedMember } from '../../net/observe/model.ts'
+import { type ObservedMember, platformOf } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'
 import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
@@ -65,6 +65,8 @@ async function waitUntilServing(site: ServiceSite, sinceMs: number, work: Server
 
 function progressText(member: ObservedMember): string {
   const { answer } = member
+  const platform = platformOf(member)
+  if (platform?.isCrashLoop) return `is in a crash loop: ${platform.reason}`
   if (answer === null) return 'does not answer yet'
   if (serves(member)) return `is in sync${answer.zxid ? ` at zxid ${hex64(answer.zxid)}` : ''}`
   return `is looking for the leader or syncing${answer.zabState ? ` (${answer.zabState})` : ''}`

@@ -80,7 +80,7 @@ export function withOptions(
   const credentials = credentialsOf(stored, options, environment, configs)
   const usesTls = credentials.tls !== null
   const connect = usesTls ? (secureConnect ?? base.connect) : base.connect
-  if (connect.length === 0) throw noClientPort(base, usesTls)
+  if (connect.length === 0 && !(options.mayLackClientPort && lacksAllPorts(base))) throw noClientPort(base, usesTls)
   const timeoutMs = options.timeoutMs ?? base.timeoutMs ?? DEFAULT_TIMEOUT_MS
   const { selector, given } = selectionOf(base, options)
   const target = {
@@ -120,6 +120,11 @@ function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {
     'client port',
     'Specify the servers with --connect host:port, or set ports.client or ports.secure in the inventory.',
   )
+}
+
+/** Whether it is the members' own zoo.cfg that names no client port of any kind. */
+function lacksAllPorts({ source, connect, secureConnect = [] }: TargetBase): boolean {
+  return source.kind === 'host' && source.notMember === undefined && connect.length + secureConnect.length === 0
 }
 
 function nameOf({ ensemble, source }: TargetBase): string {

@@ -110,6 +110,8 @@ export interface LiveOptions extends CredentialOptions, Selector {
   readonly config?: string | undefined
   /** The server that the zoo.cfg belongs to runs on this machine. */
   readonly local?: boolean | undefined
+  /** The command examines the hosts, and reports a server without a client port itself. */
+  readonly mayLackClientPort?: boolean | undefined
   readonly timeoutMs?: number | undefined
   readonly executor?: { readonly exec: string; readonly via?: Via | undefined } | undefined
 }

@@ -31,6 +31,19 @@ export interface Unit {
   readonly isEnabled: boolean
   /** The server's process is in the unit's control group. */
   readonly hasServer: boolean
+  readonly lastRun?: UnitRun
+}
+
+/** The latest start of a unit, and how it ended. */
+export interface UnitRun {
+  /** How often systemd has restarted the unit since it was last started by hand. */
+  readonly restarts: number
+  /** By the host's clock, in whole seconds. Undefined if the unit has not been started since it was loaded. */
+  readonly startedAtMs: number | undefined
+  /** The run time of the main process. Undefined if it still runs, or if systemd has not seen it. */
+  readonly durationMs: number | undefined
+  /** The unit began to stop while its main process was still running. */
+  readonly wasStopped: boolean
 }
 
 /** A unit or an init script that runs ZooKeeper, or may do so. */
@@ -110,6 +123,20 @@ export function unitOf(record: InstallationRecord, name: string, serverPid: numb
     subState: fact('SubState') ?? 'unknown',
     isEnabled: /^(enabled|generated)/.test(fact('UnitFileState') ?? ''),
     hasServer: serverPid !== undefined && fact('server') === String(serverPid),
+    lastRun: lastRunOf(fact),
+  }
+}
+
+/** The monotonic times are in microseconds, and 0 for an event that has not happened. */
+function lastRunOf(fact: (key: string) => string | undefined): UnitRun {
+  const timeOf = (event: string): number => Number(fact(`${event}TimestampMonotonic`) ?? 0) / 1000
+  const [mainStart, mainExit, activeExit] = [timeOf('ExecMainStart'), timeOf('ExecMainExit'), timeOf('ActiveExit')]
+  const [, day, time] = /([\d-]{10}) ([\d:]{8}) UTC$/.exec(fact('InactiveExitTimestamp') ?? '') ?? []
+  return {
+    restarts: Number(fact('NRestarts')) || 0,
+    startedAtMs: Date.parse(`${day}T${time}Z`) || undefined,
+    durationMs: mainStart > 0 && mainExit > mainStart ? mainExit - mainStart : undefined,
+    wasStopped: mainStart < activeExit && activeExit < mainExit,
   }
 }
 

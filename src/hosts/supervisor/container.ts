@@ -1,8 +1,10 @@
 /* A server that is a container of Docker or Podman, or a pod of a StatefulSet. */
+
 import type { Container } from '../../net/platform/container.ts'
 import { logsCommand } from '../../net/platform/container-logs.ts'
 import type { InspectedContainer } from '../../net/platform/container-state.ts'
 import { podHold } from '../../net/platform/pod-set.ts'
+import { HELD_PREDICATE, heldRemedy } from '../../net/platform/pod-state.ts'
 import { inspect, isStopped } from '../../net/platform/stopped.ts'
 import { nullOnFailure } from '../../support/errors.ts'
 import { derivedAction, type HostRoute, wrapped } from './command.ts'
@@ -36,12 +38,13 @@ export async function containerSupervisor(
     ...UNOBSERVED,
     ...withState(container, writtenFirst(subject, derived), subject),
     doubt: derived.doubt,
+    doubtRemedy: derived.doubtRemedy,
     sighting,
   }
 }
 
 /** The derived actions, or in `doubt` the reason why there are none. */
-type Derived = Actions & Pick<Supervisor, 'doubt'>
+type Derived = Actions & Pick<Supervisor, 'doubt' | 'doubtRemedy'>
 
 /** Derives actions from the platform. The result is empty if only the inventory's commands may be used. */
 async function deriveActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
@@ -81,7 +84,8 @@ async function podActions(container: Container, subject: Subject, signal: AbortS
   if (pod == null) {
     return { doubt: `${container.name} is not known to be a pod of a StatefulSet with its data on a claim` }
   }
-  if (pod.isHeld) return { doubt: `pod ${container.name} is held without its server` }
+  if (pod.isHeld)
+    return { doubt: `pod ${container.name} ${HELD_PREDICATE}`, doubtRemedy: heldRemedy(subject.executor.id) }
   return { restart: derivedAction('restart', container.command('delete', 'pod', container.name), subject) }
 }
 

@@ -44,6 +44,8 @@ export type ServiceState =
 export interface Supervisor extends Actions {
   /** Why the host supplies no actions. */
   readonly doubt?: string | undefined
+  /** What removes that reason, if written commands do not. */
+  readonly doubtRemedy?: string | undefined
   /** Why the server would not start again. */
   readonly obstacle?: Refusal | undefined
   /** The same, if that concerns a stop and a start, but not a restart. */

@@ -1,5 +1,5 @@
 /* Adds the state of its pod or container to a member that does not respond. */
-import type { PlatformState } from '../platform/model.ts'
+import { isKnownDown, type PlatformState } from '../platform/model.ts'
 import { relayMessage } from '../transport.ts'
 import { type ObservedMember, type ObserveOptions, platformOf, type SourceFailure } from './model.ts'
 
@@ -16,7 +16,7 @@ export async function withPlatformState(member: ObservedMember, options: Observe
   return platform === undefined ? member : explainedBy(member, platform)
 }
 
-/** Only a container that does not run changes the member's state. Any other result adds a reason and a remedy. */
+/** Only a container that does not run its server changes the member's state. Any other result adds a reason and a remedy. */
 export function explainedBy(member: ObservedMember, platform: PlatformState): ObservedMember {
   const last = member.failures.at(-1)!
   const { state, reason } = platform
@@ -24,7 +24,7 @@ export function explainedBy(member: ObservedMember, platform: PlatformState): Ob
     ...member,
     failures: [...member.failures.slice(0, -1), { ...failure, platform }],
   })
-  if (state === 'down') return ending({ source: last.source, code: 'server.refused', message: reason })
+  if (isKnownDown(platform)) return ending({ source: last.source, code: 'server.refused', message: reason })
   if (last.relayFailed) {
     return ending({ ...last, message: last.relay ? relayMessage(last.relay.where, reason) : reason })
   }

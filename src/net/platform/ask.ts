@@ -10,7 +10,7 @@ import type { Executor, MemberCommand } from '../remote/command.ts'
 import { type Container, containerOf } from './container.ts'
 import { type InspectedContainer, judgeContainer, judgeMissingContainer } from './container-state.ts'
 import type { PlatformState } from './model.ts'
-import { judgeForbidden, judgeMissingPod, judgePod, podText } from './pod-state.ts'
+import { heldRemedy, judgeForbidden, judgeMissingPod, judgePod, podText } from './pod-state.ts'
 
 /** The state, or the error of the query. */
 type Reply = PlatformState | string
@@ -52,13 +52,14 @@ export async function askPlatform(
   }
   const reply = await replies.get(key)!
   limits.signal.throwIfAborted()
-  return combine(reply, execError, container)
+  const platform = combine(reply, execError, container)
+  return platform.state === 'held' ? { ...platform, remedy: heldRemedy(executor.id) } : platform
 }
 
 /** The error of `exec` is kept unless the platform explains it. */
 function combine(reply: Reply, execError: string | undefined, container: Container): PlatformState {
   if (isQueryError(reply)) return unexplainedFailure(execError ?? reply, 'this user can run', container)
-  if (execError === undefined || reply.state !== 'running') return reply
+  if (execError === undefined || (reply.state !== 'running' && reply.state !== 'held')) return reply
 
   // The container runs, so its state does not explain why exec has failed.
   return unexplainedFailure(`${execError}; ${reply.reason}`, 'the container has sh and its host responds', container)

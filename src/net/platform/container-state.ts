@@ -1,4 +1,5 @@
 /* Judges a member by the output of `docker container inspect`, or that of Podman or nerdctl. The functions are pure. */
+import { isCrashLoop } from '../../support/crash-loop.ts'
 import { plural } from '../../support/plural.ts'
 import type { Container } from './container.ts'
 import { logsCommand } from './container-logs.ts'
@@ -45,7 +46,22 @@ const STOPPED: Readonly<Record<string, string>> = {
 const subjectOf = ({ platform, name }: Container): string =>
   platform === 'compose' ? `the container of service ${name}` : `container ${name}`
 
-export function judgeContainer({ State, RestartCount = 0 }: InspectedContainer, container: Container): PlatformState {
+export function judgeContainer(
+  inspected: InspectedContainer,
+  container: Container,
+  nowMs: number = Date.now(),
+): PlatformState {
+  const { State: { Status, StartedAt = '' } = {}, RestartCount = 0 } = inspected
+  const verdict = judgeStatus(inspected, container)
+  // An engine that will restart a container reports it as `restarting` (Docker) or `stopped` (Podman).
+  if (Status === 'restarting' || Status === 'stopped')
+    return isCrashLoop(RestartCount, 0) ? { ...verdict, isCrashLoop: true } : verdict
+  if (Status !== 'running' || !isCrashLoop(RestartCount, nowMs - Date.parse(StartedAt))) return verdict
+  const reason = `${subjectOf(container)} has just been restarted${detailsText(plural(RestartCount, 'restart'))}`
+  return { ...verdict, isCrashLoop: true, reason }
+}
+
+function judgeStatus({ State, RestartCount = 0 }: InspectedContainer, container: Container): PlatformState {
   const { Status: status = 'unknown', OOMKilled, ExitCode, Error: error } = State ?? {}
   const { name, command } = container
   const subject = subjectOf(container)

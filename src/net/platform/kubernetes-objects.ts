@@ -5,7 +5,11 @@ export interface Cause {
   readonly message?: string
 }
 
-export type Termination = Cause & { readonly exitCode?: number }
+export type Termination = Cause & {
+  readonly exitCode?: number
+  readonly startedAt?: string
+  readonly finishedAt?: string
+}
 
 export interface ContainerStatus {
   readonly name: string

@@ -3,12 +3,25 @@
 export interface PlatformState {
   /**
    * @description down: the container does not run. missing: it does not exist where exec looks for it, which a wrong
-   * namespace or context also explains. running: says nothing about the server in it.
+   * namespace or context also explains. held: zkops has replaced the server of a pod with sleep. running: says nothing
+   * about the server in it.
    */
-  readonly state: 'down' | 'missing' | 'running' | 'unknown'
+  readonly state: 'down' | 'held' | 'missing' | 'running' | 'unknown'
+  /**
+   * @description The platform keeps restarting the container, which may be running at this moment.
+   * @optional
+   */
+  readonly isCrashLoop?: true
   readonly reason: string
   readonly remedy: string
 }
+
+/** Whether the platform shows that the server has no process. */
+export const isKnownDown = (platform: PlatformState | undefined): boolean =>
+  platform?.state === 'down' || platform?.state === 'held'
+
+/** The command of a held pod. Older versions of BusyBox reject "infinity". */
+export const SLEEP = ['sleep', '2147483647']
 
 export const REPAIR_A_POD = 'zkops help repair-a-pod'
 export const POD_PERMISSIONS =

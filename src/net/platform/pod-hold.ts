@@ -12,8 +12,9 @@
 import { attempt } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { FIELD_MANAGER, ownersAfterHold } from './field-owners.ts'
+import { SLEEP } from './model.ts'
 import { type HoldGoal, isOrdered, planPods } from './pod-plan.ts'
-import { HELD, ORIGINAL, OWNERS, PAUSED, type PodSet, type SetPod, SLEEP, UNCHANGED } from './pod-set.ts'
+import { HELD, ORIGINAL, OWNERS, PAUSED, type PodSet, type SetPod, UNCHANGED } from './pod-set.ts'
 
 /** `args` are those of kubectl. */
 export type HoldStep =

@@ -3,12 +3,14 @@
  * its server, so that its files can be reached while the server is stopped (pod-hold.ts).
  */
 
+import { BRIEF_RUN_MS } from '../../support/crash-loop.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Executor, MemberCommand } from '../remote/command.ts'
 import { scriptTimeoutMs } from '../remote/time-limit.ts'
 import { objectIn, runWithin } from './ask.ts'
 import { type Container, containerOf } from './container.ts'
 import type { Pod, StatefulSet } from './kubernetes-objects.ts'
+import { SLEEP } from './model.ts'
 import { containerName } from './pod-state.ts'
 import { containerIn, type DataPaths, keepsData } from './pod-volumes.ts'
 
@@ -22,13 +24,9 @@ export const ORIGINAL = 'zkops/original-containers'
 export const OWNERS = 'zkops/original-owners'
 /** The user's statement that no controller reverts the set. It lasts for one hold. */
 export const PAUSED = 'zkops/paused'
-/** Older versions of BusyBox reject "infinity". */
-export const SLEEP = ['sleep', '2147483647']
 
 /** The kubelet ends the back-off of a container that has run for this long. */
 const BACK_OFF_MS = 10 * 60_000
-/** Without a strict probe, a container is ready between two crashes. */
-const BRIEF_RUN_MS = 60_000
 
 export interface SetPod {
   readonly name: string
@@ -199,6 +197,7 @@ function runHistoryOf(pod: Pod | undefined, container: string | undefined, nowMs
   if (state?.running === undefined) return { hasStarted: hasExited, hasExitedRecently: hasExited }
 
   const uptimeMs = nowMs - Date.parse(state.running.startedAt ?? '')
+  // Without a strict probe, a container is ready between two crashes.
   const stableAfterMs = ready ? BRIEF_RUN_MS : BACK_OFF_MS
   return { hasStarted: true, hasExitedRecently: hasExited && uptimeMs < stableAfterMs }
 }

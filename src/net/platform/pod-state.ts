@@ -1,11 +1,18 @@
 /* Judges a member by the objects that kubectl prints. The functions are pure. */
+import { isCrashLoop } from '../../support/crash-loop.ts'
 import { plural } from '../../support/plural.ts'
 import type { Container } from './container.ts'
 import { logsCommand } from './container-logs.ts'
 import type { Cause, ContainerStatus, KubeConfig, Pod, StatefulSet, Termination } from './kubernetes-objects.ts'
-import { detailsText, type PlatformState, POD_PERMISSIONS, REPAIR_A_POD } from './model.ts'
+import { detailsText, type PlatformState, POD_PERMISSIONS, REPAIR_A_POD, SLEEP } from './model.ts'
 
 export const DEFAULT_CONTAINER = 'kubectl.kubernetes.io/default-container'
+
+export const HELD_PREDICATE = 'is held by zkops, without its server'
+
+/** The repair names an unfinished change, and otherwise checks the files and releases the pod. */
+export const heldRemedy = (id: number): string =>
+  `If the command that holds it has ended, run that command again. To see it, or else to release the pod, run: zkops data repair --member ${id} --hold`
 
 const SIGTERM_EXIT_CODE = 143
 const START_FAILURES = ['StartError', 'ContainerCannotRun']
@@ -43,9 +50,18 @@ export function judgePod(pod: Pod, container: Container, subject: string, nowMs:
   const { state, predicate, remedy } = wholePodVerdict(pod, container) ?? containerVerdict(pod, container, nowMs)
   return {
     state,
+    ...(state !== 'unknown' && keepsCrashing(pod, container, nowMs) && { isCrashLoop: true }),
     reason: `${subject} ${predicate}`,
     remedy: remedy ?? `For the events of the pod, run: ${describeCommand(container)}`,
   }
+}
+
+function keepsCrashing(pod: Pod, container: Container, nowMs: number): boolean {
+  const name = containerName(pod, container)
+  const { state, restartCount = 0 } = pod.status?.containerStatuses?.find((status) => status.name === name) ?? {}
+  if (state?.waiting !== undefined) return state.waiting.reason === 'CrashLoopBackOff'
+  const { startedAt = '', finishedAt } = { ...state?.running, ...state?.terminated }
+  return isCrashLoop(restartCount, (finishedAt ? Date.parse(finishedAt) : nowMs) - Date.parse(startedAt))
 }
 
 /** Undefined if the verdict depends on the status of the member's container. */
@@ -97,6 +113,8 @@ function runningVerdict(
   if (isDeletionOverdue) {
     return { state: 'unknown', predicate: `was deleted, but node ${spec?.nodeName} has not reported its end` }
   }
+  const command = spec?.containers?.find(({ name }) => name === containerStatus.name)?.command
+  if (command?.join(' ') === SLEEP.join(' ')) return { state: 'held', predicate: HELD_PREDICATE }
   if (lastExitOf(containerStatus) !== undefined && !containerStatus.ready) {
     return { state: 'running', ...afterExit('has restarted and is not ready', containerStatus, container) }
   }

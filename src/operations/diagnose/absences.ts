@@ -1,15 +1,21 @@
 /* Findings for unresponsive members, based on the state of their hosts. */
 
 import type { Finding } from '../../support/finding.ts'
+import { plural } from '../../support/plural.ts'
 import { collectFinding } from './collect/findings.ts'
-import type { CollectedMember } from './collect/result.ts'
+import type { CollectedMember, CollectedUnit } from './collect/result.ts'
 import type { Draft } from './draft.ts'
+import { isInCrashLoop } from './present.ts'
 import { listText } from './problem.ts'
 import type { DiagnosisFinding, Present, PresentMember } from './result.ts'
 
 const MAX_NAMED_LOGS = 2
 const STALE_PID_REMEDY =
   'Start the server with zkops data repair, which removes that file. "zkServer.sh stop" would kill the other program.'
+const STOPPED_REMEDY =
+  'Unless it is meant to stay stopped, start it with zkops data repair, which checks its files first.'
+const CRASH_LOOP_REMEDY =
+  'Remove the cause of the exits. Then start the server with zkops data repair, which checks its files first.'
 
 /** A `dark` member's host does not answer at all. An `unreachable` member runs, but its client port is silent. */
 export function absences({ members }: Present, hosts: readonly CollectedMember[]): readonly DiagnosisFinding[] {
@@ -22,19 +28,69 @@ export function absences({ members }: Present, hosts: readonly CollectedMember[]
   ].map((finding) => ({ ...finding, source: 'host' }))
 }
 
-function missingProcessFindings({ id, host }: PresentMember, hosts: readonly CollectedMember[]): readonly Finding[] {
+function missingProcessFindings(
+  { id, host }: PresentMember,
+  hosts: readonly CollectedMember[],
+): readonly (Finding & Pick<Draft, 'variant'>)[] {
   const hostState = hosts.find((member) => member.id === id)
-  if (hostState?.process !== 'absent') return []
+  if (hostState === undefined || !lacksProcess(hostState)) return []
 
-  const { platform, stalePidFile } = hostState
-  const why = platform?.state === 'down' ? platform.reason : `there is no server process on ${host}`
-  let message = `server ${id} is not running: ${why}`
-  let remedy = platform?.remedy
-  if (stalePidFile !== undefined) {
-    message += `, and ${stalePidFile} names another program, which blocks a start`
-    remedy = STALE_PID_REMEDY
+  const { variant, why, remedy } = absenceOf(hostState, host)
+  const message = `server ${id} ${variant === 'crash-loop' ? 'is in a crash loop' : 'is not running'}: ${why}`
+  // A start that fails on the files has got past the pid file, which then names a process of the next attempt.
+  const stalePidFile = variant === 'crash-loop' && hostState.startFaults?.length ? undefined : hostState.stalePidFile
+  const details =
+    stalePidFile === undefined
+      ? { message, remedy }
+      : {
+          message: `${message}, and ${stalePidFile} names another program, which blocks a start`,
+          remedy: STALE_PID_REMEDY,
+        }
+  const finding = collectFinding('diagnose.not-running', 'error', details.message, {
+    member: String(id),
+    remedy: details.remedy,
+  })
+  return [variant === undefined ? finding : { ...finding, variant }]
+}
+
+const lacksProcess = (host: CollectedMember): boolean => host.process === 'absent' || isInCrashLoop(host)
+
+interface Absence {
+  readonly variant?: 'crash-loop' | 'held' | 'stopped'
+  readonly why: string
+  readonly remedy?: string | undefined
+}
+
+/** What the supervisor says about a server without a lasting process. */
+function absenceOf({ platform, unit, process }: CollectedMember, host: string): Absence {
+  if (platform?.state === 'held') return { variant: 'held', why: platform.reason, remedy: platform.remedy }
+  if (platform?.isCrashLoop) return { variant: 'crash-loop', why: platform.reason, remedy: platform.remedy }
+  if (platform?.state === 'down') return { why: platform.reason, remedy: platform.remedy }
+  const byUnit = unit && unitAbsence(unit, host)
+  if (byUnit !== undefined) return byUnit
+  if (process !== 'running') return { why: `there is no server process on ${host}`, remedy: platform?.remedy }
+  return {
+    variant: 'crash-loop',
+    why: `its new process on ${host} cannot complete its start`,
+    remedy: CRASH_LOOP_REMEDY,
   }
-  return [collectFinding('diagnose.not-running', 'error', message, { member: String(id), remedy })]
+}
+
+function unitAbsence({ name, state, restarts }: CollectedUnit, host: string): Absence | undefined {
+  const unit = `${name} on ${host}`
+  const restarted = `systemd has restarted ${unit} ${plural(restarts, 'time')}`
+  switch (state) {
+    case 'stopped':
+      return { variant: 'stopped', why: `${unit} was stopped`, remedy: STOPPED_REMEDY }
+    case 'inactive':
+      return { variant: 'stopped', why: `${unit} was stopped, or never started`, remedy: STOPPED_REMEDY }
+    case 'crash-loop':
+      return { variant: 'crash-loop', why: restarted, remedy: CRASH_LOOP_REMEDY }
+    case 'start-limit':
+      return { variant: 'crash-loop', why: `${restarted}, and has reached its start limit`, remedy: CRASH_LOOP_REMEDY }
+    default:
+      return undefined
+  }
 }
 
 function suspendedFinding({ id, host }: PresentMember): Finding {
@@ -53,9 +109,10 @@ function silentPortFinding({ id, host }: PresentMember, hosts: readonly Collecte
 
 /** Appends the logs and files that were searched to a "not running" finding for which no cause was found. */
 export function withSearchedPlaces(finding: Draft, hosts: readonly CollectedMember[]): Draft {
-  const { code, consequenceOf, member, message } = finding
-  const host = hosts.find(({ id, process }) => String(id) === member && process === 'absent')
-  if (code !== 'diagnose.not-running' || consequenceOf !== undefined || host === undefined) return finding
+  const { code, variant, consequenceOf, member, message } = finding
+  const host = hosts.find((candidate) => String(candidate.id) === member && lacksProcess(candidate))
+  const isExplained = consequenceOf !== undefined || variant === 'stopped' || variant === 'held'
+  if (code !== 'diagnose.not-running' || isExplained || host === undefined) return finding
 
   const places = searchedPlaces(host)
   const clauses = [message]
@@ -64,7 +121,7 @@ export function withSearchedPlaces(finding: Draft, hosts: readonly CollectedMemb
   return { ...finding, message: clauses.join('; ') }
 }
 
-function searchedPlaces({ logs, files, directories = [] }: CollectedMember): readonly string[] {
+function searchedPlaces({ logs, files, directories = [], startFaults }: CollectedMember): readonly string[] {
   const sources = logs.map(({ source }) => source)
   const logNames = sources.length > MAX_NAMED_LOGS ? [sources[0]!, `${sources.length - 1} more logs`] : sources
   const configs = files.filter(({ kind, status }) => kind === 'config' && status === 'read')
@@ -72,7 +129,7 @@ function searchedPlaces({ logs, files, directories = [] }: CollectedMember): rea
   return [
     ...logNames,
     ...configs.map(({ source }) => source),
-    ...listings.map(({ setting }) => `the listing of ${setting}`),
+    ...(startFaults === undefined ? listings.map(({ setting }) => `the listing of ${setting}`) : ['a simulated start']),
   ]
 }
 

@@ -5,7 +5,7 @@
  */
 
 import type { Draft } from './draft.ts'
-import { isSymptom } from './finding-roles.ts'
+import { isSymptom, isWeakReason } from './finding-roles.ts'
 import { OUTAGE } from './load.ts'
 import type { Situation } from './situation.ts'
 import type { Entry } from './tiers.ts'
@@ -22,7 +22,7 @@ export function linkConsequences(sortedEntries: readonly Entry[], situation: Sit
 function causeOf(effect: Entry, candidates: readonly Entry[], situation: Situation): Draft | undefined {
   switch (effect.tier) {
     case 'cause':
-      return wrongIdBehind(effect, candidates)
+      return wrongIdBehind(effect, candidates) ?? reasonBehind(effect, candidates)
     case 'absence':
       return rootCausesFor(effect, candidates).find((cause) => explainsAbsence(cause, effect))?.finding
     case 'symptom':
@@ -37,6 +37,24 @@ function causeOf(effect: Entry, candidates: readonly Entry[], situation: Situati
 function wrongIdBehind({ finding }: Entry, candidates: readonly Entry[]): Draft | undefined {
   if (!EFFECTS_OF_WRONG_ID.has(finding.code)) return undefined
   return candidates.find(({ tier }) => tier === 'duplicate id')?.finding
+}
+
+/** Any other fault of a member explains a weak reason, and a missing directory every fault in its files. */
+function reasonBehind(effect: Entry, candidates: readonly Entry[]): Draft | undefined {
+  if (effect.finding.consequenceOf !== undefined) return undefined
+  const reasons = candidates
+    .filter((candidate) => candidate.tier === 'cause' && shareMember(candidate, effect))
+    .map(({ finding }) => finding)
+    .filter((finding) => finding.consequenceOf === undefined && !isWeakReason(finding))
+  if (isWeakReason(effect.finding)) return reasons[0]
+  const missingDirectory = reasons.find(({ code, blocksStart }) => blocksStart && code === 'data.missing')
+  return isAboutFiles(effect.finding) ? missingDirectory : undefined
+}
+
+function isAboutFiles({ code, variant, message }: Draft): boolean {
+  if (code === 'data.config') return variant === 'no-myid'
+  if (code === 'config.rejected') return message.includes('myid')
+  return code === 'config.myid' || variant === 'dependency' || /^(?:data|log)\./.test(code)
 }
 
 /** A root cause is in an earlier tier, and is not itself a consequence. An effect that has a cause needs no other. */
@@ -96,6 +114,7 @@ function canAffect({ tier, finding: cause }: Entry, effect: Draft): boolean {
   if (!isClosedPort) return cause.code !== 'health.client-port'
   // The host's report of a closed client port explains that of the health check.
   if (cause.code === 'diagnose.client-port') return effect.code !== cause.code
+  if (cause.code === 'config.no-client-port') return true
   // A fault in the files takes effect at the next start, so it does not close the port of a running server.
   return tier === 'duplicate id' || (tier === 'cause' && cause.source === 'log')
 }

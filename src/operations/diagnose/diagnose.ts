@@ -37,7 +37,6 @@ export interface DiagnoseOptions extends LogOptions {
   readonly live: LiveTarget | undefined
   /** The ensemble whose bundle has just been collected. */
   readonly collected?: Target | undefined
-  readonly inventory?: string | undefined
   readonly withWriteRates: boolean
 }
 
@@ -155,10 +154,10 @@ function unknownHealthNotes(health: CurrentState['health']): readonly DiagnosisF
 /** How the commands of the recovery select the ensemble. */
 function commandTargets(
   bundles: BundleEvidence | undefined,
-  { collected, inventory, live }: DiagnoseOptions,
-): Pick<Evidence, 'bundleFlags' | 'collected' | 'target'> {
-  const bundleFlags = bundles && targetFlags(collected?.selector ?? { inventory, ensemble: bundles.health.ensemble })
-  return { bundleFlags, collected, target: collected ?? live?.target }
+  { collected, live }: DiagnoseOptions,
+): Pick<Evidence, 'savedFlags' | 'collected' | 'target'> {
+  const savedFlags = bundles !== undefined && collected === undefined ? targetFlags(bundles.selector) : undefined
+  return { savedFlags, collected, target: collected ?? live?.target }
 }
 
 /** The findings are ranked, so only the first can be the likely cause. */

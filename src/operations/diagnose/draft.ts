@@ -13,12 +13,14 @@ export interface Inquiry {
 /** A finding whose next command is still a value. */
 export interface Draft extends DiagnosisFinding {
   readonly inquiry?: Inquiry | undefined
+  /** The host shows that this fault prevents a start now, so it outranks whatever only a log reports. */
+  readonly blocksStart?: boolean
 }
 
 export const explanationOf = (code: string): Inquiry => ({ command: 'explain', args: code })
 
 /** A `next` that is already there comes from the doctor, which has examined the files on this machine. */
-export function worded({ inquiry, ...finding }: Draft): DiagnosisFinding {
+export function worded({ inquiry, blocksStart: _blocksStart, ...finding }: Draft): DiagnosisFinding {
   if (inquiry === undefined || finding.next !== undefined) return finding
   const { command, args, host } = inquiry
   const next = `zkops ${command} ${args.trimStart()}`.trimEnd()

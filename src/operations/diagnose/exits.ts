@@ -3,7 +3,7 @@
 import type { History, MemberEvent } from '../../serverlog/members.ts'
 import { REMAINDER } from '../../serverlog/unexplained.ts'
 import { groupBy } from '../../support/group.ts'
-import { restartAfter } from './later-states.ts'
+import { startAfterExit } from './later-states.ts'
 import type { Problem } from './problem.ts'
 import { incidentsOf } from './recency.ts'
 
@@ -43,7 +43,7 @@ export function exits({ members }: History): readonly Problem[] {
     const exitEvents = states.filter(({ kind }) => kind === 'exited')
     const byReason = groupBy(exitEvents, ({ advice, value: exitCode }) => advice ?? exitCode)
     return [...byReason.values()]
-      .flatMap((events) => incidentsOf(events, restartAfter))
+      .flatMap((events) => incidentsOf(events, startAfterExit))
       .map((events) => exitProblem(name, events))
   })
 }
@@ -52,7 +52,7 @@ export function exits({ members }: History): readonly Problem[] {
 function exitProblem(memberName: string, events: readonly MemberEvent[]): Problem {
   const exit = events.at(-1)!
   const { advice, value: exitCode } = exit
-  const recovery = restartAfter(exit)
+  const recovery = startAfterExit(exit)
   const lastError = findErrorBeforeExit(exit)
   const reason = EXIT_REASONS[exitCode]
   const exitText = reason === undefined ? `exited with code ${exitCode}` : `exited with code ${exitCode}: ${reason}`

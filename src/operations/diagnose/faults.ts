@@ -19,6 +19,7 @@ import { mayBeAtLeast } from './unknown-times.ts'
 import { withoutVague } from './vague-records.ts'
 
 const HARMLESS: ReadonlySet<string> = new Set(['diagnose.admin-port-in-use', 'diagnose.foreign-protocol'])
+const HARMLESS_VARIANTS: ReadonlySet<string | undefined> = new Set(['feature-probe', 'without-login'])
 /** A lag is harmless below this many transactions, and up to this many refused connections in a series. */
 const BRIEF_LAG = { transactions: 1000, refusals: 2 }
 
@@ -73,7 +74,7 @@ function faultProblem(events: readonly MemberEvent[], recovery: Recovery | undef
 function severityOf(events: readonly MemberEvent[], worst: MemberEvent, recovery: Recovery | undefined): Severity {
   const { kind, code, advice } = events[0]!
   const isHarmless =
-    HARMLESS.has(code!) || advice?.variant === 'feature-probe' || isBriefLag(events) || isStaleSnapshotDigest(worst)
+    HARMLESS.has(code!) || HARMLESS_VARIANTS.has(advice?.variant) || isBriefLag(events) || isStaleSnapshotDigest(worst)
   if (isHarmless) return 'info'
   if (recovery !== undefined) return code === 'diagnose.peer-unresolved' ? 'info' : 'warning'
   // A server can skip a snapshot or file that it cannot use, so these two data errors are not fatal in themselves.

@@ -7,6 +7,7 @@ import type { Problem } from './problem.ts'
 const FATAL_LINT: ReadonlySet<string> = new Set([
   'config.jvm-flag-invalid',
   'config.myid',
+  'config.no-client-port',
   'config.rejected',
   'config.server-lists-differ',
   'config.shared-port',
@@ -24,6 +25,8 @@ const SYMPTOM = new Set([
   'diagnose.sync-timeout',
 ])
 
+const EXIT_VARIANTS = new Set(['exit', 'jvm-crash', 'killed', 'oom-killer'])
+
 /** Configuration advice and notes about the input never explain an outage. */
 export function isCause({ code, severity, source }: Draft): boolean {
   return source === 'lint' ? severity === 'error' && FATAL_LINT.has(code) : source !== 'input' && severity !== 'info'
@@ -32,4 +35,22 @@ export function isCause({ code, severity, source }: Draft): boolean {
 /** Whether members log this when another member is absent. A failed lookup of a member's own name is its own fault. */
 export function isSymptom({ code, variant }: Pick<Problem, 'code' | 'variant'>): boolean {
   return SYMPTOM.has(code) && variant !== 'own-name'
+}
+
+/** Whether a finding reports the end of a process, rather than a fault in one that still runs. */
+export function isExit({ code, variant = '' }: Draft): boolean {
+  return code === 'diagnose.fatal-error' && EXIT_VARIANTS.has(variant)
+}
+
+/** Whether a finding says that a process has ended or failed to start, but not why. */
+export function isBareEnd({ variant }: Pick<Draft, 'variant'>): boolean {
+  return variant === 'exit' || variant === 'no-reason'
+}
+
+/**
+ * Whether any other fault of the member explains this one. A start script writes its pid file to dataDir, so it reports
+ * a denied write for every fault of that directory or its setting.
+ */
+export function isWeakReason(finding: Pick<Draft, 'variant'>): boolean {
+  return isBareEnd(finding) || finding.variant === 'script-permissions'
 }

@@ -1,10 +1,15 @@
 /* What a member did after an event: whether it restarted, and when it served again. */
 
 import type { MemberEvent } from '../../serverlog/members.ts'
+import { BRIEF_RUN_MS } from '../../support/crash-loop.ts'
 import { isSecondInstance, isStartOrExit, lastOfEachMember, type Recovery, recoveredAt } from './problem.ts'
 import { mayBeAtLeast } from './unknown-times.ts'
 
 const SHORT_SERVICE_MS = 1000
+/** The server, its start script and its supervisor report one exit within this time. */
+const SAME_EXIT_MS = 2000
+/** Kubernetes waits for up to five minutes before a restart. */
+const LOOP_PERIOD_MS = 6 * 60_000
 
 /** Returns the state changes of an event's member after the event's last occurrence. */
 export function statesAfter({ member, order, until }: MemberEvent): readonly MemberEvent[] {
@@ -60,6 +65,29 @@ export function restartAfter(event: MemberEvent): Recovery | undefined {
   const hasLoaded = ({ kind }: MemberEvent): boolean => (kind === 'looking' ? hasRestarted : !isStartOrExit(kind))
   const readyState = startsSilently ? lastState : runStates.find(hasLoaded)
   return readyState && recoveredAt('started without an error', readyState.time)
+}
+
+/**
+ * An exit is history once a later process has started, even if the log does not show how far that got: a start script
+ * overwrites its output at each start. The latest exit of a crash loop is the exception.
+ */
+export function startAfterExit(exit: MemberEvent): Recovery | undefined {
+  const recovery = restartAfter(exit)
+  if (recovery !== undefined || isLatestOfLoop(exit)) return recovery
+  const laterRun = statesAfter(exit).find(
+    ({ kind, time }) => kind === 'start' || (isStartOrExit(kind) && time - exit.time > SAME_EXIT_MS),
+  )
+  return laterRun && recoveredAt(laterRun.kind === 'start' ? 'started again' : 'a later process ran', laterRun.time)
+}
+
+/** Whether the member has also exited shortly before, and the log ends too soon to show that the next process lasts. */
+export function isLatestOfLoop({ member, time }: MemberEvent): boolean {
+  const agesMs = member.states
+    .filter(({ kind }) => kind === 'exited' || kind === 'start-failed')
+    .map((end) => time - end.time)
+  const isLatest = agesMs.every((ageMs) => ageMs >= -SAME_EXIT_MS)
+  const repeats = agesMs.some((ageMs) => ageMs > SAME_EXIT_MS && ageMs < LOOP_PERIOD_MS)
+  return isLatest && repeats && member.lastTime - time < BRIEF_RUN_MS
 }
 
 /** Describes when the member next served and kept its role. */

@@ -1,8 +1,10 @@
 /* Reassesses the problems in the logs by the present state of the ensemble. */
 
 import type { MemberEvent } from '../../serverlog/members.ts'
-import { recoveryOfAll, restartAfter, statesAfter } from './later-states.ts'
+import { isBareEnd } from './finding-roles.ts'
+import { isLatestOfLoop, recoveryOfAll, restartAfter, statesAfter } from './later-states.ts'
 import { areServing, type Ids, type LiveState, mayBe } from './present.ts'
+import { mayBeFromZkops } from './probes.ts'
 import { asSecondInstance, atTime, isSecondInstance, lastOfEachMember, lastTime, type Problem } from './problem.ts'
 import { QUIET_MS, RETRY_MS } from './recency.ts'
 import { rhythmOf } from './rhythm.ts'
@@ -17,6 +19,9 @@ const ENDS_WITH_PROCESS = new Set([
   'diagnose.unknown-error',
   'diagnose.unknown-warning',
 ])
+
+/** A simulated start finds these faults, except for a record that exceeds only the server's own jute.maxbuffer. */
+const DAMAGED_FILES = /^log\.(?!length)|^data\.(?:epoch-|no-snapshot|no-valid-snapshot|snapshot-)/
 
 /** The default maxSessionTimeout, and the time to start serving. */
 const EXPIRY_DELAY_MS = 60_000
@@ -79,6 +84,29 @@ function hasRejoined(event: MemberEvent): boolean {
   return statesAfter(event).some(({ kind }) => kind === 'looking')
 }
 
+/** Each check by zkops can add such a record. It is no fault of a server, and has kept no member out if all serve. */
+function mayBeOwnProbe({ events }: Problem, { members }: LiveState): boolean {
+  return events.every(mayBeFromZkops) && members.every(({ condition }) => condition === 'serving')
+}
+
+/** Why the host shows that an exit or a failed start does not explain the present, if it does so. */
+function endedRunText({ code, shown, events, stopsStart }: Problem, present: LiveState, ids: Ids): string | undefined {
+  const members = present.members.filter((candidate) => mayBe(candidate, ids, present))
+  const lastEvent = events.at(-1)!
+  const isEndOfRun = stopsStart || lastEvent.kind === 'exited'
+  if (members.length !== 1 || !isEndOfRun || areServing(present, ids)) return undefined
+
+  const { startedAtMs, wasStopped, hasIntactFiles, loopsOnStartFault } = members[0]!
+  if (hasIntactFiles && DAMAGED_FILES.test(code)) return `its files were intact${atTime(Date.parse(present.at))}`
+  if (stopsStart && !isBareEnd({ variant: shown.advice?.variant ?? '' })) return undefined
+  const wasKilled = shown.advice?.variant === 'killed'
+  // The stop script of some releases uses SIGKILL.
+  if (wasKilled && wasStopped) return 'its unit was stopped on request'
+  if (wasKilled && loopsOnStartFault) return 'started again'
+  const hasStartedAgain = startedAtMs > lastEvent.time && !isLatestOfLoop(lastEvent)
+  return hasStartedAgain ? `started again${atTime(startedAtMs)}` : undefined
+}
+
 /** Marks a fault as recovered if the present state of all members that it concerns rules it out. */
 export function withLiveRecovery(problem: Problem, present: LiveState | undefined): Problem {
   const { code, events, recovery, shown, peer = shown.peer } = problem
@@ -94,6 +122,9 @@ export function withLiveRecovery(problem: Problem, present: LiveState | undefine
   if (code === 'data.disk-full' && isRuledOut(problem, present, concerned)) {
     return { ...problem, severity: 'warning', recovery: { text: `the disk had space${when}`, time: Number.NaN } }
   }
+  const endOfRun = endedRunText(problem, present, concerned)
+  if (endOfRun !== undefined) return { ...problem, severity: 'warning', recovery: { text: endOfRun, time: Number.NaN } }
+  if (mayBeOwnProbe(problem, present)) return { ...problem, severity: 'info' }
   if (hasCeased(problem, present, concerned)) return { ...problem, hasCeased: true }
   if (!areServing(present, concerned) || !endsWithService(problem, present, concerned)) return problem
   if (present.endsLogs && isSecondInstance(shown)) return asSecondInstance(problem)

@@ -3,6 +3,7 @@
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberHealth } from '../../ensemble/member-status.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
+import { isKnownDown } from '../../net/platform/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { HealthResult } from '../health/check.ts'
 import { isSymptom } from './finding-roles.ts'
@@ -54,7 +55,7 @@ export async function checkLive(
   const members = health.members.map((member, i): LiveCheck['members'][number] => ({
     ...member,
     isClientPortClosed: health.findings.some((finding) => isUnreachablePort(finding, member)),
-    failure: member.platform?.state === 'down' ? 'refused' : connectionFailure(observed[i]!),
+    failure: isKnownDown(member.platform) ? 'refused' : connectionFailure(observed[i]!),
   }))
   return { ...health, members }
 }

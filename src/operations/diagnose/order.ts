@@ -6,6 +6,7 @@
 import { SEVERITIES } from '../../support/finding.ts'
 import { linkConsequences } from './consequences.ts'
 import type { Draft } from './draft.ts'
+import { isWeakReason } from './finding-roles.ts'
 import type { LogFinding } from './log-findings.ts'
 import type { LiveState } from './present.ts'
 import { mayExplainOutage, type Situation, situationOf } from './situation.ts'
@@ -14,6 +15,9 @@ import { type Entry, logEntry, otherEntry, TIERS, type Tier } from './tiers.ts'
 /** The health check codes for a stall, which explains slow and missing responses. */
 const STALL = new Set(['health.fsync-mean', 'health.fsync-slow', 'health.jvm-pause'])
 
+const PERMISSION_FAULTS = new Set(['data.not-writable', 'data.unreadable'])
+
+const CAUSE_RANK = { present: 0, reason: 1, other: 2 }
 const OUTAGE_RANK = { stall: 0, member: 1, quorum: 2 }
 
 /** `logs` are already ranked, and keep their order within a tier. */
@@ -27,10 +31,29 @@ export function orderDiagnosisFindings(
     ...logs.map((log) => logEntry(log, situation)),
     ...others.map((finding) => otherEntry(finding, situation)),
   ]
+  const rankOf = (entry: Entry): number =>
+    entry.tier === 'cause' ? causeRank(entry, entries) : rankInTier(entry, situation)
   const sortedEntries = withoutRepeats(entries).toSorted(
-    (a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier) || rankInTier(a, situation) - rankInTier(b, situation),
+    (a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier) || rankOf(a) - rankOf(b),
   )
   return linkConsequences(sortedEntries, situation)
+}
+
+/** What the host shows now comes first. A reason for the end of a process precedes the report of that end. */
+function causeRank({ finding }: Entry, entries: readonly Entry[]): number {
+  const ofMember = entries
+    .map((entry) => entry.finding)
+    .filter(({ member, past }) => member === finding.member && !past)
+  if (finding.blocksStart) return CAUSE_RANK.present
+  if (finding.consequenceOf !== undefined || isWeakReason(finding)) return CAUSE_RANK.other
+  if (ofMember.some((other) => other.blocksStart && isSameFault(finding, other))) return CAUSE_RANK.present
+  return ofMember.some(isWeakReason) ? CAUSE_RANK.reason : CAUSE_RANK.other
+}
+
+/** A log cannot tell a missing volume from a directory that was never created, so it never stands in for the host. */
+function isSameFault(logged: Draft, onHost: Draft): boolean {
+  const isMissingVolume = onHost.blocksStart === true && onHost.code === 'data.missing'
+  return logged.code === onHost.code && logged.member === onHost.member && !isMissingVolume
 }
 
 function rankInTier({ tier, finding, memberIds }: Entry, situation: Situation): number {
@@ -43,16 +66,28 @@ function rankInTier({ tier, finding, memberIds }: Entry, situation: Situation): 
   return isAboutMember ? OUTAGE_RANK.member : OUTAGE_RANK.quorum
 }
 
-/** For a wrong id, keeps the finding from the files, which is more precise. For any other fault, keeps the log finding. */
+/**
+ * For a wrong id, keeps the finding from the files, which is more precise. For any other fault, keeps the log finding,
+ * which has its time and its line.
+ */
 function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
   const findingsIn = (tier: Tier): readonly Draft[] =>
     entries.filter((entry) => entry.tier === tier).map(({ finding }) => finding)
   const wrongIds = findingsIn('duplicate id')
   const loggedCauses = findingsIn('cause').filter(({ source }) => source === 'log')
 
-  const isRepeat = ({ source, code, member }: Draft): boolean => {
-    if (source === 'host') return loggedCauses.some((logged) => logged.code === code && logged.member === member)
-    return wrongIds.some((wrongId) => wrongId.code === code)
+  const isRepeat = (finding: Draft): boolean => {
+    if (finding.source === 'host') return loggedCauses.some((logged) => isSameFault(logged, finding))
+    return wrongIds.some((wrongId) => wrongId.code === finding.code)
   }
-  return entries.filter(({ tier, finding }) => tier === 'duplicate id' || !isRepeat(finding))
+  return entries
+    .filter(({ tier, finding }) => tier === 'duplicate id' || !isRepeat(finding))
+    .map((entry) => ({ ...entry, finding: withHostRemedy(entry.finding, findingsIn('cause')) }))
+}
+
+/** The remedy from the host names the path and its owner, and begins with the mount if the directory has no data. */
+function withHostRemedy(finding: Draft, causes: readonly Draft[]): Draft {
+  if (finding.source !== 'log' || !PERMISSION_FAULTS.has(finding.code) || !causes.includes(finding)) return finding
+  const remedy = causes.find((cause) => cause.source === 'host' && isSameFault(finding, cause))?.remedy
+  return remedy === undefined ? finding : { ...finding, remedy }
 }

@@ -2,6 +2,7 @@
 
 import type { MemberState } from '../../net/observe/model.ts'
 import { problemsOf, type StoredMember } from './collect/problems.ts'
+import type { CollectedMember } from './collect/result.ts'
 import type { LogFinding } from './log-findings.ts'
 import type { MemberCondition, Present, PresentMember } from './result.ts'
 
@@ -41,6 +42,14 @@ interface LiveMemberState extends PresentMember {
   readonly refusesConnections: boolean
   /** The codes of what keeps the server from using its disks and files. Undefined unless they were examined. */
   readonly obstacles: readonly string[] | undefined
+  /** The time of its latest start. NaN if that is unknown, or only one more attempt in a crash loop. */
+  readonly startedAtMs: number
+  /** Its supervisor has stopped it on request. */
+  readonly wasStopped: boolean
+  /** A simulated start has succeeded on its files, and no supervisor has seen otherwise. */
+  readonly hasIntactFiles: boolean
+  /** It is in a crash loop that a simulated start explains. */
+  readonly loopsOnStartFault: boolean
 }
 
 export type Ids = readonly (number | null)[]
@@ -63,6 +72,7 @@ function liveMemberState(
   const condition = conditionOf(member, host, observation)
   const refusesConnections = member.failure === 'refused'
   const hasNoProcess = condition === 'down' && (host?.process === 'absent' || refusesConnections)
+  const isLooping = host !== undefined && isInCrashLoop(host)
   const wereDisksExamined = host !== undefined && host.disks.length > 0
   return {
     id: member.id,
@@ -72,7 +82,23 @@ function liveMemberState(
     refusesConnections,
     reportsServing: conditionOf({ ...member, isClientPortClosed: false }, host, observation) === 'serving',
     obstacles: wereDisksExamined ? host.access?.map(({ code }) => code) : undefined,
+    startedAtMs: host === undefined || isLooping ? Number.NaN : startTimeOf(host),
+    wasStopped: host?.unit?.state === 'stopped',
+    hasIntactFiles: host?.startFaults?.length === 0 && !isLooping && host.unit?.state !== 'start-limit',
+    loopsOnStartFault: isLooping && Boolean(host.startFaults?.length),
   }
+}
+
+/** The latest start of a server, on the common clock of the members. NaN if it is unknown. */
+export function startTimeOf({ startedAt = '', clockOffsetMs }: CollectedMember): number {
+  return Date.parse(startedAt) - (clockOffsetMs ?? 0)
+}
+
+/** Under systemd and in containers, this holds whether or not the server has a process at that moment. */
+export function isInCrashLoop({ answered, unit, platform, process, startFaults = [] }: CollectedMember): boolean {
+  // Only a new process has its start simulated, so something has just started a server that cannot last.
+  const isDoomed = process === 'running' && startFaults.length > 0
+  return !answered && (unit?.state === 'crash-loop' || platform?.isCrashLoop === true || isDoomed)
 }
 
 function conditionOf(
@@ -93,7 +119,7 @@ function conditionFromHost(
   failure: ObservedState['failure'],
 ): MemberCondition | undefined {
   if (host === undefined) return undefined
-  if (host.process === 'absent') return 'down'
+  if (host.process === 'absent' || isInCrashLoop(host)) return 'down'
   if (host.hostname === null && problemsOf(host).some(({ kind }) => kind === 'no-answer')) return 'dark'
   if (host.process === 'running') return failure === 'unresolved' || failure === 'relay' ? 'unknown' : 'unreachable'
   return host.process === 'suspended' ? 'suspended' : undefined

@@ -62,6 +62,11 @@ function isRejectedHandshake({ advice, rule, kind, text }: MemberEvent): boolean
   return isRejected && REJECTED_GREETING.test(advice?.variant ?? '') && rule.literal !== PLAINTEXT_CLIENT
 }
 
+/** Whether zkops provokes this record when it tests which protocol a port uses, or connects without a certificate. */
+export function mayBeFromZkops(event: MemberEvent): boolean {
+  return isRejectedHandshake(event) && /^(?:plaintext-port|no-certificate|aborted)$/.test(event.advice?.variant ?? '')
+}
+
 function isUnparsable({ kind, text }: MemberEvent): boolean {
   return MAY_BE_UNPARSABLE.test(kind) && UNPARSABLE.test(text) && !IDENTIFIED.test(text)
 }

@@ -166,6 +166,10 @@ export interface RecoveryStep {
   readonly command?: string
   /** @description What zkops cannot do from this machine. */
   readonly manual?: string
+  /** @description The code of the finding whose remedy this step is. */
+  readonly code?: string
+  /** @description The member of that finding. */
+  readonly member?: string
 }
 
 export interface DiagnoseResult {

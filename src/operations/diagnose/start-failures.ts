@@ -5,8 +5,8 @@ import { nearestRelease } from '../../config/release.ts'
 import { phraseOf } from '../../serverlog/advice/advice.ts'
 import type { History, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
-import { restartAfter, statesAfter } from './later-states.ts'
-import { asSecondInstance, isSecondInstance, type Problem } from './problem.ts'
+import { restartAfter, startAfterExit, statesAfter } from './later-states.ts'
+import { asSecondInstance, isSecondInstance, type Problem, type Recovery } from './problem.ts'
 import { incidentsOf } from './recency.ts'
 import { rootCauseText } from './unexplained.ts'
 
@@ -50,16 +50,24 @@ export const START_FAILURES: Readonly<Record<string, string>> = {
 export function startFailures({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, states }) =>
     [...groupBy(states, (event) => (event.kind === 'start-failed' ? failureCode(event) : undefined)).values()]
-      .flatMap((failures) => incidentsOf(failures, restartAfter))
+      .flatMap((failures) => incidentsOf(failures, endOfFailure))
       .map((events) => incidentProblem(name, events)),
   )
+}
+
+const lacksReason = ({ advice }: MemberEvent): boolean => advice?.variant === 'no-reason'
+
+/** A failure without a reason says no more than an exit does. */
+function endOfFailure(failure: MemberEvent): Recovery | undefined {
+  return lacksReason(failure) ? startAfterExit(failure) : restartAfter(failure)
 }
 
 function incidentProblem(name: string, events: readonly MemberEvent[]): Problem {
   const shown = events.at(-1)!
   const code = failureCode(shown)
-  const laterStates = statesAfter(shown)
-  const recovery = restartAfter(shown)
+  // The start script reports the same failure once more, without its reason.
+  const laterStates = statesAfter(shown).filter((state) => !lacksReason(state))
+  const recovery = endOfFailure(shown)
   const hasLaterFailure = laterStates.some(({ kind }) => kind === 'start-failed')
 
   const advicePhrase = adviceText(shown)

@@ -16,6 +16,13 @@ const LOGIN_ADVICE = refine('diagnose.sasl', [
       'Check that the KDC in krb5.conf is running, and that the server can resolve its name and reach its port (default: 88, UDP and TCP).',
   },
   {
+    variant: 'without-login',
+    when: /does not match with any of the expected authentication scheme|server requires client SASL/,
+    phrase: 'closed sessions that had no login, as configured',
+    remedy:
+      'Monitors and zkops cause this whenever they run without a login. If an application is refused, give it a JAAS section "Client".',
+  },
+  {
     variant: 'ticket-refresh',
     when: /TGT cannot be renewed|xiting refresh thread|refresh thread exit/,
     phrase: 'stopped renewing its Kerberos ticket, so its logins fail once the ticket expires',

@@ -48,7 +48,8 @@ export const START_ADVICE: readonly Advice[] = refine(
       variant: 'script-permissions',
       when: /^(?:\S+:|\[Errno \d+\]) .*(?:Permission denied|Read-only file system|Operation not permitted)|writable\] FAILED/,
       phrase: 'is not permitted to write a file or directory that its start script needs',
-      remedy: "Make the path in the message writable for the server's user. For a volume, set its owner or fsGroup.",
+      remedy:
+        "If the path in the message belongs on a volume, first check that it is mounted, because the server would start without its data. Then make the path writable for the server's user. For a volume, set its owner or fsGroup.",
     },
     {
       variant: 'script-refused',

@@ -1,9 +1,11 @@
 /* The verdicts on objects in the form that Kubernetes, Docker and Podman document. */
+
 import { expect, test } from 'vitest'
 import { inventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { type Container, containerOf } from '../../../src/net/platform/container.ts'
 import { judgeContainer } from '../../../src/net/platform/container-state.ts'
 import type { Pod } from '../../../src/net/platform/kubernetes-objects.ts'
+import { SLEEP } from '../../../src/net/platform/model.ts'
 import { judgeMissingPod, judgePod, podText } from '../../../src/net/platform/pod-state.ts'
 
 const entered = (exec: string): Container =>
@@ -96,7 +98,30 @@ test.each<[Pod['status'], string, string, RegExp]>([
   [undefined, 'unknown', 'reports no state for container zookeeper', /describe/],
 ])('a pod with %j is %s: it %s', (podStatus, state, what, remedy) => {
   const pod = { spec: SPEC, ...(podStatus && { status: podStatus }) }
-  expect(judgePod(pod, POD, 'it')).toEqual({ state, reason: `it ${what}`, remedy: expect.stringMatching(remedy) })
+  const isCrashLoop = what.startsWith('is in CrashLoopBackOff') || undefined
+  const verdict = { state, isCrashLoop, reason: `it ${what}`, remedy: expect.stringMatching(remedy) }
+  expect(judgePod(pod, POD, 'it')).toEqual(verdict)
+})
+
+const STARTED = { startedAt: '1970-01-01T00:00:00Z' }
+
+test.each([
+  [4, 5000, true],
+  [1, 5000, undefined],
+  [4, 3_600_000, undefined],
+])('after %d restarts and a run of %d ms, a crash loop is %s', (restarts, nowMs, isCrashLoop) => {
+  const pod = { spec: SPEC, status: status('Running', { state: { running: STARTED }, restartCount: restarts }) }
+  const container = { State: { Status: 'running', StartedAt: STARTED.startedAt }, RestartCount: restarts }
+  expect(judgePod(pod, POD, 'it', nowMs).isCrashLoop).toBe(isCrashLoop)
+  expect(judgeContainer(container, entered('docker exec -i zk{id} sh -c'), nowMs).isCrashLoop).toBe(isCrashLoop)
+})
+
+test('a pod that sleeps in place of its server is held', () => {
+  const spec = { ...SPEC, containers: [{ name: 'zookeeper', command: SLEEP }] }
+  expect(judgePod({ spec, status: status('Running', RUNNING) }, POD, 'it')).toMatchObject({
+    state: 'held',
+    reason: 'it is held by zkops, without its server',
+  })
 })
 
 test('a deleted pod is not known to run after its grace period', () => {

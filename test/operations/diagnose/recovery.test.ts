@@ -26,7 +26,7 @@ function recoveryOf(states, findings = [fault('health.no-spare')], more = {}) {
   const members = states.map((one, i) => ({ id: i + 1, host: `zk${i + 1}`, epoch: 2, hasData: true, ...one }))
   const target = { servers: members.map(({ id }) => ({ id, exec: 'ssh' })) }
   const listed = new Map(members.map(({ id, entries = members.length }) => [id, entries]))
-  const evidence = { present: { members }, observed: members, hosts: members, servers: [], listed, bundleFlags: '' }
+  const evidence = { present: { members }, observed: members, hosts: members, servers: [], listed }
   return planRecovery(findings, { ...evidence, target, collected: target, ...more }).recovery
 }
 
@@ -162,7 +162,6 @@ test('without exec, each step on a host has its condition', () => {
   const target = { given: { connect: 'zk2:2181' }, servers: [] }
   const steps = recoveryOf(...SPLIT, {
     collected: undefined,
-    bundleFlags: undefined,
     hosts: [],
     listed: undefined,
     target,
@@ -174,7 +173,7 @@ test('without exec, each step on a host has its condition', () => {
 
 test('without exec, the order of the starts is decided before any of them', () => {
   const target = { given: { connect: 'zk2:2181' }, servers: [] }
-  const byHand = { collected: undefined, bundleFlags: undefined, hosts: [], listed: undefined, target }
+  const byHand = { collected: undefined, hosts: [], listed: undefined, target }
   expect(recoveryOf([DOWN, DOWN, DOWN], undefined, byHand)[0].manual).toContain('highest zxid first')
   expect(recoveryOf([DOWN, LEADER, FOLLOWER], undefined, byHand)[0].manual).not.toContain('highest zxid')
 })
@@ -189,7 +188,7 @@ test('the recovery claims no order of the starts while the files of a stopped me
 })
 
 test('the reader of a bundle gets no command for the own machine', () => {
-  const steps = recoveryOf(...SPLIT, { collected: undefined, target: undefined, bundleFlags: ' --ensemble prod' })
+  const steps = recoveryOf(...SPLIT, { collected: undefined, target: undefined, savedFlags: ' --ensemble prod' })
   expect(steps.flatMap(({ command }) => command ?? [])).toEqual([])
   expect(steps[0].manual).toMatch(/: zkops data repair --member 1 --remedy data.set-aside --ensemble prod$/)
 })

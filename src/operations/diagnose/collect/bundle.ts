@@ -6,6 +6,7 @@ import { attempt, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { isRecord } from '../../../support/is-record.ts'
 import { LIMITS, readBounded, readTextFile, type SizeLimit } from '../../../support/limits.ts'
+import type { Selector } from '../../../support/selector.ts'
 import type { HealthStatus } from '../../health/judge.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import type { ObservedState } from '../present.ts'
@@ -31,6 +32,8 @@ export interface Manifest extends Collection {
   readonly zkopsBundle: typeof BUNDLE_VERSION
   /** The release in the inventory. */
   readonly zookeeper: string | null
+  /** Absent in bundles of earlier releases. */
+  readonly selector?: Selector
   readonly members: readonly StoredMember[]
   readonly health: SavedHealth
 }

@@ -13,14 +13,16 @@ import { putOwnFile } from '../../../io/replace-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import type { Limits } from '../../../net/remote/capture.ts'
 import { NEEDS_HOSTS } from '../../../support/advice.ts'
+import { BRIEF_RUN_MS } from '../../../support/crash-loop.ts'
 import { DAY_MS } from '../../../support/duration.ts'
 import { fileError, ZkopsError } from '../../../support/errors.ts'
 import { registerTemporaryName } from '../../../support/extracted-archives.ts'
+import type { Finding } from '../../../support/finding.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import { ensureWatchdog } from '../../../support/watchdog.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import { checkLive, type LiveCheck, type LiveTarget } from '../live.ts'
-import type { ObservedState } from '../present.ts'
+import { type ObservedState, startTimeOf } from '../present.ts'
 import { BUNDLE_VERSION, type Manifest } from './bundle.ts'
 import { clockOffsets } from './clocks.ts'
 import { ON_ANOTHER_HOST } from './findings.ts'
@@ -101,13 +103,19 @@ export async function collectBundle({
   const observedStates = surveyedMembers.map(({ server }) => observedState(server, health))
   const surveyedIds = surveyedMembers.flatMap(({ server, problem }) => (problem === undefined ? [server.id] : []))
   const zxids = await lastZxids({ live, observed: observedStates, ids: surveyedIds, timeoutMs, signal, progress })
+  const faultsById = await checkStarts(members, surveyedIds, { live, signal, progress }, startedMs)
   const manifest: Manifest = {
     zkopsBundle: BUNDLE_VERSION,
     ensemble,
     collectedAt: new Date(startedMs).toISOString(),
     since: new Date(since).toISOString(),
     zookeeper: target.zookeeper,
-    members: members.map((member) => ({ ...member, lastZxid: zxids.get(member.id) })),
+    selector: target.selector,
+    members: members.map((member) => ({
+      ...member,
+      lastZxid: zxids.get(member.id),
+      startFaults: faultsById.get(member.id),
+    })),
     health: {
       status: health.status,
       findings: health.findings,
@@ -120,6 +128,23 @@ export async function collectBundle({
   if (save !== undefined) await saveBundle(directory, save)
   progress.finish()
   return { directory, target }
+}
+
+/** A process that has lasted is past the faults that a start can have, and may be writing its files. */
+async function checkStarts(
+  members: readonly CollectedMember[],
+  surveyedIds: readonly number[],
+  { live, ...task }: TaskContext & Pick<CollectOptions, 'live'>,
+  nowMs: number,
+): Promise<ReadonlyMap<number, readonly Finding[]>> {
+  const lacksProcess = (member: CollectedMember): boolean =>
+    member.process === 'absent' || nowMs - startTimeOf(member) < BRIEF_RUN_MS
+  const ids = members
+    .filter((member) => surveyedIds.includes(member.id) && !member.answered && lacksProcess(member))
+    .map(({ id }) => id)
+  if (ids.length === 0) return new Map()
+  const { startChecks } = await import('./start-checks.ts')
+  return startChecks(live, ids, task)
 }
 
 /** Surveys a member. If the target is a single host, peers without access are marked as being on another host. */

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import type { Member } from '../../../serverlog/members.ts'
+import type { Selector } from '../../../support/selector.ts'
 import type { Draft } from '../draft.ts'
 import type { LogOrigin } from '../logs.ts'
 import { type LiveState, type ObservedState, presentOf } from '../present.ts'
@@ -28,6 +29,8 @@ export interface BundleEvidence {
   notes(logs: readonly DiagnosedLog[]): readonly DiagnosisFinding[]
   /** The health check of the latest collection. */
   readonly health: SavedHealth & { readonly ensemble: string }
+  /** The target of the latest collection, on the machine that has collected it. */
+  readonly selector: Selector
   lint(members: readonly Member[]): BundleLint
   /** The state of the hosts in the latest collection. */
   readonly present: LiveState
@@ -50,6 +53,7 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
     origins: new Map(bundles.flatMap(logOrigins)),
     notes: (logs) => bundles.flatMap((bundle) => collectionNotes(bundle, new Set(logs.map(({ file }) => file)))),
     health: { ensemble: latestBundle.ensemble, ...latestBundle.health },
+    selector: latestBundle.selector ?? { ensemble: latestBundle.ensemble },
     lint: (members) => lintBundle(latestBundle, members),
     present,
     hostFindings: hostFindings(latestBundle, present),

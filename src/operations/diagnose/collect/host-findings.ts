@@ -29,17 +29,39 @@ export function hostFindings(bundle: Bundle, present: Present): readonly Draft[]
     const config = member.files.find(({ kind, status }) => kind === 'config' && status === 'read')?.source
     const host = { id: member.id, name: numberedName(member.id) }
     const inquiry = config === undefined ? undefined : { command: 'data doctor', args: quoted(config), host }
-    const onDisk = [
+    const listedFaults = [
       ...missingDirectories(member),
       ...accessFaults(bundle, member, areServing(present, [member.id])),
       ...epochFaults(bundle, member),
     ]
-    return onDisk.map((finding) => ({ ...finding, inquiry }))
+    return withStartFaults(listedFaults, member).map((finding) => ({ ...finding, inquiry }))
   })
   return [...duplicateIds(bundle), ...memberFindings].map((finding) => ({
     ...finding,
     source: 'host',
   }))
+}
+
+/** The simulated start adds its fault only if the listing shows none, because the remedies for those are more precise. */
+function withStartFaults(
+  listedFaults: readonly Finding[],
+  { id, startFaults = [] }: CollectedMember,
+): readonly (Finding & Pick<Draft, 'blocksStart'>)[] {
+  const listedErrors = listedFaults.filter(({ severity }) => severity === 'error')
+  const missingDirectory = listedErrors.find(({ code }) => code === 'data.missing')
+  // Without its directory, nothing else about the files of a member is known.
+  if (missingDirectory !== undefined) return [{ ...missingDirectory, blocksStart: true }]
+
+  const isSimulated = ({ code }: Finding): boolean => startFaults.some((fault) => fault.code === code)
+  // Lint reports a rejected configuration.
+  const simulatedFaults = startFaults
+    .filter(({ code }) => code !== 'data.config' && !listedFaults.some((fault) => fault.code === code))
+    .map((fault) => {
+      const reason = fault.message.replace(/^the server does not start: /, '')
+      return { ...fault, member: String(id), message: `server ${id} cannot start: ${reason}` }
+    })
+  const faults = listedErrors.length > 0 ? listedFaults : [...listedFaults, ...simulatedFaults]
+  return faults.map((fault) => (isSimulated(fault) ? { ...fault, blocksStart: true } : fault))
 }
 
 function sourceOf({ files }: CollectedMember, wanted: MemberFile): string | undefined {

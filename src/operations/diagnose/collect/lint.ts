@@ -26,6 +26,9 @@ export interface BundleLint {
   readonly findings: readonly Draft[]
 }
 
+const NO_CLIENT_PORT = 'config.no-client-port'
+const STATIC_FAULTS = new Set([NO_CLIENT_PORT, 'config.rejected'])
+
 /** Every name resolves to this address, which RFC 5737 reserves for documentation. */
 const ANY_HOST = { address: '192.0.2.1' }
 
@@ -39,9 +42,14 @@ export function lintBundle(bundle: Bundle, loggedServers: readonly Pick<Facts, '
   const release = nearestRelease(version ?? '') ?? releaseOf(DEFAULT_RELEASE_LINE)!
   const judgedMembers = bundle.members.flatMap((collected) => judgeMember(bundle, collected, release))
   const verdicts = new Map(judgedMembers.map(({ member, verdict }) => [member, verdict]))
-  const findings = ruleFindings(verdicts, release)
-    .filter(({ key }) => !isSecretKey(key ?? ''))
-    .map((finding) => memberDraft(finding, findOwner(finding, judgedMembers)))
+  const lintFindings = ruleFindings(verdicts, release).filter(({ key }) => !isSecretKey(key ?? ''))
+  const takesClients = lintFindings.filter(({ code }) => code === NO_CLIENT_PORT).length < bundle.members.length
+  const findings = lintFindings.map((finding) => {
+    const owner = findOwner(finding, judgedMembers)
+    // A member may be meant only to vote.
+    const shutsOutClients = finding.code === NO_CLIENT_PORT && !(owner.answered && takesClients)
+    return memberDraft(shutsOutClients ? { ...finding, severity: 'error' } : finding, owner)
+  })
   const entryCounts = new Map(
     judgedMembers.map(({ collected, member }) => [collected.id, member.ensemble.servers.size]),
   )
@@ -60,13 +68,23 @@ function findOwner({ file }: Finding, members: readonly JudgedMember[]): Collect
   return owner.collected
 }
 
-function memberDraft(finding: Finding, { id, files, process }: CollectedMember): Draft {
+function memberDraft(finding: Finding, collected: CollectedMember): Draft {
+  const { id, files, process } = collected
   const { source } = files.find(({ kind }) => kind === 'config')!
   const inquiry = { command: 'config lint', args: quoted(source), host: { id, name: numberedName(id) } }
   const draft: Draft = { ...finding, member: String(id), source: 'lint', inquiry }
   // For a server that does not run, even a warning about its start is a lead, so it is judged like an error.
   const mayBeCause = isCause(process === 'absent' ? { ...draft, severity: 'error' } : draft)
+  if (mayBeCause && STATIC_FAULTS.has(finding.code) && !finding.message.includes('myid')) {
+    return { ...draft, remedy: `${draft.remedy} ${placeToCorrect(source, collected)}` }
+  }
   return mayBeCause || finding.code === 'config.server-lists-differ' ? draft : { ...draft, severity: 'info' }
+}
+
+/** The findings name the copy in the bundle. An edit inside a container does not outlast it. */
+function placeToCorrect(config: string, { host, platform }: CollectedMember): string {
+  if (platform === undefined) return `The file is ${config} on ${host}.`
+  return `${config} comes from the container's environment or from a mounted file, so correct it there.`
 }
 
 /** Loads the copies of a member's files and predicts its start. Returns nothing if its configuration was not read. */

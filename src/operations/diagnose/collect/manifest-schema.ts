@@ -72,7 +72,23 @@ const MEMBER = record({
   host: text,
   hostname: nullable(text),
   process: oneOf('running', 'suspended', 'absent', 'unknown'),
-  platform: optional(record({ state: oneOf('down', 'missing', 'running', 'unknown'), reason: text, remedy: text })),
+  platform: optional(
+    record({
+      state: oneOf('down', 'held', 'missing', 'running', 'unknown'),
+      isCrashLoop: optional(flag),
+      reason: text,
+      remedy: text,
+    }),
+  ),
+  unit: optional(
+    record({
+      name: text,
+      state: oneOf('active', 'stopped', 'inactive', 'failed', 'crash-loop', 'start-limit'),
+      restarts: count,
+    }),
+  ),
+  startedAt: optional(time),
+  startFaults: optional(list(FINDING)),
   answered: flag,
   clockOffsetMs: nullable(offset),
   timeZone: nullable(text),
@@ -113,6 +129,9 @@ const FIELDS: Readonly<Record<string, Check>> = {
   collectedAt: time,
   since: time,
   zookeeper: nullable(text),
+  selector: optional(
+    record({ inventory: optional(text), ensemble: optional(text), connect: optional(text), sudo: optional(flag) }),
+  ),
   members: list(MEMBER),
   health: record({
     status: oneOf('ok', 'warning', 'critical', 'unknown'),

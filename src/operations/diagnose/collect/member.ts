@@ -13,6 +13,7 @@ import { type Excerpt, excerptsOf } from './excerpt.ts'
 import { deniedProblem, readProblem, surveyProblem } from './failures.ts'
 import { accessFindings } from './host-findings.ts'
 import { commandSecrets, knownSecrets } from './known-secrets.ts'
+import { lastRunOf } from './last-run.ts'
 import { MEMBER_FILES } from './manifest-schema.ts'
 import { type CollectionProblem, type StoredMember, storedProblems } from './problems.ts'
 import { type LogRequest, NO_LOGS, type RawLogs, readLogs } from './read-logs.ts'
@@ -82,6 +83,7 @@ export async function collectMember(
 ): Promise<Omit<StoredMember, 'answered' | 'clockOffsetMs'>> {
   const { id, host } = server
   const { writer } = request
+  const surveyedAtMs = Date.now()
   const rawLogs = hasAccess ? await readLogs(server, survey, request) : NO_LOGS
   // The logs have the member's time, so the period is shifted by the least amount that its clock is ahead.
   const aheadMs = survey?.clock?.minMs ?? 0
@@ -103,6 +105,7 @@ export async function collectMember(
     host,
     hostname: survey?.hostname ?? null,
     process: survey?.state ?? 'unknown',
+    ...(survey && lastRunOf(survey, aheadMs + surveyedAtMs)),
     timeZone,
     jvmFlags,
     disks: survey === undefined ? [] : disksOf(survey),

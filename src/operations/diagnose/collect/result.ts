@@ -36,6 +36,17 @@ export interface CollectedFile {
   readonly status: 'read' | 'missing' | 'denied'
 }
 
+export interface CollectedUnit {
+  readonly name: string
+  /**
+   * @description stopped: on request. inactive: it has ended without an error, or was never started. crash-loop: systemd
+   * keeps restarting it. start-limit: systemd has ceased to do so.
+   */
+  readonly state: 'active' | 'stopped' | 'inactive' | 'failed' | 'crash-loop' | 'start-limit'
+  /** @description The automatic restarts since the last start by hand. */
+  readonly restarts: Count
+}
+
 export interface CollectedMember {
   /** @description The id in the inventory. */
   readonly id: Count
@@ -49,6 +60,21 @@ export interface CollectedMember {
    * @optional
    */
   readonly platform?: PlatformState | undefined
+  /**
+   * @description The systemd unit that runs the server.
+   * @optional
+   */
+  readonly unit?: CollectedUnit | undefined
+  /**
+   * @description The latest start of the server, by the host's clock.
+   * @optional
+   */
+  readonly startedAt?: IsoTime | undefined
+  /**
+   * @description What prevents a start on the present files and ports. Checked only for a member that does not answer.
+   * @optional
+   */
+  readonly startFaults?: readonly Finding[] | undefined
   /** @description Whether the member answered the health check. */
   readonly answered: boolean
   /** @description How far the host's clock is ahead, which is subtracted from its log times; null if unknown. */

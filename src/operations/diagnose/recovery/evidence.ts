@@ -33,16 +33,16 @@ export interface Evidence {
   readonly listed: ReadonlyMap<number, number> | undefined
   /** The members that may still have the writes of a quorum whose history has been replaced. */
   readonly overruled?: readonly (number | null)[]
-  /** The flags that select the bundle's ensemble in an inventory, without credentials. Undefined without a bundle. */
-  readonly bundleFlags: string | undefined
+  /** The flags with which a saved bundle was collected, without credentials. Undefined without such a bundle. */
+  readonly savedFlags: string | undefined
   /** The ensemble that was queried. It is also `collected` if its hosts were read in this run. */
   readonly target: Pick<Target, 'servers' | 'given' | 'selector'> | undefined
   readonly collected: CommandTarget | undefined
 }
 
-/** A bundle shows that an inventory gives access to the hosts. Without one, the operator must work on each host. */
-export function hasHostAccess({ bundleFlags }: Evidence): boolean {
-  return bundleFlags !== undefined
+/** A bundle shows that zkops can reach the hosts. Without one, the operator must work on each host. */
+export function hasHostAccess({ collected, savedFlags }: Evidence): boolean {
+  return collected !== undefined || savedFlags !== undefined
 }
 
 export interface MemberFacts extends Partial<Omit<HostFacts, 'id'>>, ObservedState {
@@ -113,8 +113,6 @@ export function holdFlag(id: number | null, command: string, evidence: Evidence)
   const needsHold = command === 'data repair' || (command === 'data purge' && !isServing)
   return needsHold && isPod(id, evidence) ? ' --hold' : ''
 }
-
-export const PURGE_FLAGS = ' --keep 3'
 
 /** Undefined unless the member's host was read in this run. `flags` start with a space. */
 export function commandOn(id: number | null, command: string, evidence: Evidence, flags = ''): string | undefined {

@@ -2,6 +2,7 @@
 
 import { forbidsStop } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
+import { listText } from '../problem.ts'
 import type { MemberCondition } from '../result.ts'
 import { type Evidence, isError, type MemberFacts } from './evidence.ts'
 import { hasOtherHistory, historyChoice } from './histories.ts'
@@ -78,10 +79,23 @@ function fullRecovery(outage: Outage): MemberSteps {
 }
 
 function obstacleSteps({ members, evidence, markers }: Outage): readonly Step[] {
-  return members.flatMap((member) => {
+  const removals = members.flatMap((member) => {
     const steps = obstaclesOf(member, evidence)
     return isMissing(member) ? steps.map(markers.markEndsAbsence) : steps
   })
+  return [...removals, ...lostMajoritySteps(members, evidence)]
+}
+
+/** If no host answers, the fault may be in this machine's network, and no survivor could be read anyway. */
+function lostMajoritySteps(members: readonly MemberFacts[], { savedFlags = '' }: Evidence): readonly Step[] {
+  const darkNames = members.filter(({ condition }) => condition === 'dark').map(({ name }) => name)
+  const lacksMajority = 2 * darkNames.length >= members.length && darkNames.length < members.length
+  if (!lacksMajority || members.some(({ condition }) => condition === 'serving')) return []
+
+  const survivors = members.filter(({ condition }) => condition !== 'dark').map(({ id }) => id)
+  const command = `zkops recover plan --member ${survivors.join(',')} --server ID=HOST --install${savedFlags}`
+  const manual = `Only if they are lost for good, plan a new ensemble, with a new id for each of its hosts (zkops help recover): ${command}`
+  return [{ why: `there is no majority without ${listText(darkNames)}`, manual }]
 }
 
 function reconnectionSteps({ members, faults, evidence, markers }: Outage): readonly Step[] {

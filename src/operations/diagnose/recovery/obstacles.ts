@@ -3,8 +3,8 @@
 import { forbidsStop } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
-import { isSymptom } from '../finding-roles.ts'
-import { commandOn, type Evidence, isPod, type MemberFacts, PURGE_FLAGS } from './evidence.ts'
+import { isBareEnd, isSymptom } from '../finding-roles.ts'
+import { commandOn, type Evidence, hasHostAccess, isPod, type MemberFacts } from './evidence.ts'
 import { reasonOf, remedyStep, resolving, type Step } from './steps.ts'
 
 const FILE_FAULT = /^(?:data|log|epoch)\./
@@ -101,18 +101,20 @@ function needsPerson(fault: Draft, member: MemberFacts, evidence: Evidence): boo
   }
   if (consequenceOf !== undefined || forbidsStop(fault) || isDamage(fault, member)) return false
   if (code === 'health.disk-usage') return faults.some((other) => other.code === 'data.disk-full')
-  if (isObstacle(fault)) return true
+  if (isObstacle(fault) && !isBareEnd(fault)) return true
 
   // Whatever has ended the last process would end the next one, except for a signal and for what a resync removes.
   const hasEndedProcess = condition === 'down' && source === 'log' && severity === 'error' && !isSymptom(fault)
-  return hasEndedProcess && variant !== 'killed' && code !== 'diagnose.leader-epoch-behind'
+  // An exit without a reason has no remedy, and the repair shows the log of a start that fails.
+  const hasRemedy = variant !== 'killed' && !(isBareEnd(fault) && hasHostAccess(evidence))
+  return hasEndedProcess && hasRemedy && code !== 'diagnose.leader-epoch-behind'
 }
 
 /** Whether a start alone would not bring back a server that is not running. */
 function staysDown({ consequenceOf }: Draft, member: MemberFacts, evidence: Evidence): boolean {
   const { id, condition, platform } = member
-  // A pod is started again by itself, so something keeps it down. One that runs without its server is on hold.
-  const isFailingPod = isPod(id, evidence) && platform?.state !== 'running'
+  // A pod is started again by itself, so something keeps it down. One that runs without its server may be on hold.
+  const isFailingPod = isPod(id, evidence) && platform?.state !== 'running' && platform?.state !== 'held'
   // OOMKilled is the platform's own term.
   const wouldRecur = isFailingPod || platform?.reason.includes('OOMKilled') === true
   if (condition === 'suspended' || isUnstartedPod(member, evidence)) return true
@@ -152,6 +154,6 @@ function faultKey(fault: Draft, obstacles: readonly Draft[]): Draft | FaultNames
 /** A pod that keeps exiting has no shell in which to free space. */
 function purgeSteps(fault: Draft, { id }: MemberFacts, evidence: Evidence): readonly Step[] {
   const isFullClaim = fault.code === 'data.disk-full' && isPod(id, evidence)
-  const command = isFullClaim ? commandOn(id, 'data purge', evidence, PURGE_FLAGS) : undefined
+  const command = isFullClaim ? commandOn(id, 'data purge', evidence, ' --keep 3') : undefined
   return command === undefined ? [] : [{ why: reasonOf(fault), command }]
 }

@@ -3,7 +3,7 @@
 import { latestFirst } from '../../../ensemble/election.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Draft } from '../draft.ts'
-import { isSymptom } from '../finding-roles.ts'
+import { isExit, isSymptom } from '../finding-roles.ts'
 import { isDataFault } from '../problem.ts'
 import type { MemberCondition } from '../result.ts'
 import { type Evidence, hasHostAccess, isError, type MemberFacts } from './evidence.ts'
@@ -21,12 +21,7 @@ import {
 
 const BROKEN_PROCESS = new Set(['diagnose.fatal-error', 'health.unrecoverable-errors'])
 /** These obstacles concern the client port or a future start, so they do not keep a process out of the quorum. */
-const NEEDS_NO_RESTART = new Set([
-  'config.no-client-port',
-  'diagnose.client-port',
-  'health.client-port',
-  'health.next-start',
-])
+const NEEDS_NO_RESTART = new Set(['diagnose.client-port', 'health.client-port', 'health.next-start'])
 export const WITHOUT_LEADER: ReadonlySet<MemberCondition> = new Set(['cut-off', 'no-leader'])
 
 /**
@@ -89,7 +84,7 @@ function startOrder(a: MemberFacts, b: MemberFacts): number {
 }
 
 export function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
-  const { name, faults, condition } = member
+  const { faults, condition } = member
   if (isUnstartedPod(member, evidence)) return []
   const damage = damageOf(member)
   const refusal = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
@@ -98,13 +93,21 @@ export function repairOf(member: MemberFacts, evidence: Evidence): readonly Step
     return [memberStep('resync', member, reasonOf(refusal), evidence)]
   }
   if (damage !== undefined) return fileRepairOf(member, damage, evidence)
-  if (condition === 'down') {
-    // The repair command also starts a member whose files are intact.
-    const isBlocked = obstaclesOf(member, evidence).length > 0
-    const why = isBlocked ? `once that is corrected, ${name} has to start` : `${name} is not running`
-    return [memberStep('repair', member, why, evidence)]
+  // A server that has exited and does not answer may be between two exits.
+  if (condition === 'down' || (condition === 'unreachable' && faults.some(isExit))) {
+    // The repair command checks the files, and also starts a member whose files are intact.
+    return [memberStep('repair', member, startReason(member, evidence), evidence)]
   }
   return restartOf(member, evidence)
+}
+
+function startReason(member: MemberFacts, evidence: Evidence): string {
+  const { name, faults, condition } = member
+  if (obstaclesOf(member, evidence).length > 0) return `once that is corrected, ${name} has to start`
+  const variant = faults.find(({ code }) => code === 'diagnose.not-running')?.variant
+  if (variant === 'held') return `the pod of ${name} is held by zkops`
+  if (variant === 'crash-loop') return `${name} is in a crash loop`
+  return condition === 'down' ? `${name} is not running` : `${name} has exited, and does not answer`
 }
 
 function fileRepairOf(member: MemberFacts, damage: Draft, evidence: Evidence): readonly Step[] {
@@ -119,7 +122,9 @@ function fileRepairOf(member: MemberFacts, damage: Draft, evidence: Evidence): r
 function restartOf({ id, name, faults, condition }: MemberFacts, evidence: Evidence): readonly Step[] {
   const isStuck = WITHOUT_LEADER.has(condition) || condition === 'unreachable'
   const blocksProcess = (fault: Draft): boolean => isObstacle(fault) && !NEEDS_NO_RESTART.has(fault.code)
-  const processFault = faults.find((fault) => BROKEN_PROCESS.has(fault.code) || (isStuck && blocksProcess(fault)))
+  // An exit was that of an earlier process.
+  const hasDeadThread = (fault: Draft): boolean => BROKEN_PROCESS.has(fault.code) && !isExit(fault)
+  const processFault = faults.find((fault) => hasDeadThread(fault) || (isStuck && blocksProcess(fault)))
   if (processFault === undefined || !hasHostAccess(evidence)) return []
   const scope = evidence.present?.members.length === 1 ? '--accept downtime' : `--member ${id}`
   return [ensembleStep(`roll restart ${scope}`, `${name} needs a new process after ${processFault.code}`, evidence)]

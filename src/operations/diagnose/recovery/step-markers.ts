@@ -34,7 +34,10 @@ export interface StepMarkers {
 
 export function stepMarkers(members: readonly MemberFacts[], faults: readonly Draft[]): StepMarkers {
   // These say only that members are missing, so they end with the steps that bring the members back.
-  const absences = faults.filter((fault) => isAbsence(fault) && !isObstacle(fault))
+  const absences = [
+    ...faults.filter((fault) => isAbsence(fault) && !isObstacle(fault)),
+    ...members.filter(isMissing).flatMap((member) => member.faults.filter(isUnreachable)),
+  ]
   const conflicts = faults.filter(
     ({ code }) => OTHER_HISTORY.has(code) || OTHER_QUORUM.has(code) || LOST_DATA.test(code),
   )
@@ -53,6 +56,8 @@ function postponedDamage(member: MemberFacts): readonly Draft[] {
 }
 
 export const isMissing = ({ condition }: MemberFacts): boolean => condition !== 'serving' && condition !== 'unknown'
+
+const isUnreachable = ({ code }: Draft): boolean => code === 'health.member-unreachable'
 
 const isAbsence = (fault: Draft): boolean =>
   OUTAGE.test(fault.code) || isSymptom(fault) || OUT_OF_QUORUM.has(fault.code)

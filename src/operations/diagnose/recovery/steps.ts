@@ -61,7 +61,7 @@ export const resolving = (step: Step, resolves: readonly Draft[]): Step => ({ ..
  */
 export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, why: string, evidence: Evidence): Step {
   const { id, logged, condition, faults } = member
-  const { collected, bundleFlags, target, present } = evidence
+  const { collected, savedFlags, target, present } = evidence
   const { remedyFlags, onHost } = ACTIONS[action]
   const stopsOnlyServer = action === 'repair' && present?.members.length === 1 && condition !== 'down'
   const hold = action === 'save' ? '' : holdFlag(id, 'data repair', evidence)
@@ -71,10 +71,8 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   if (action === 'save' && doctorCommand !== undefined) return { why, command: doctorCommand }
   const command = memberCommand('data repair', collected, id)
   if (command !== undefined) return { why, command: command + flags, isNextFor: faults }
-  const isFromSavedBundle = bundleFlags !== undefined && target === undefined
-  if (isFromSavedBundle) {
-    return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
-  }
+  const isFromSavedBundle = savedFlags !== undefined && target === undefined
+  if (isFromSavedBundle) return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
 
   const files = quoted(logged?.config?.startsWith('/') ? logged.config : 'zoo.cfg')
   const text = onHost
@@ -95,14 +93,10 @@ export const startOrderStep: Step = {
     'Before you start a member, run "zkops data doctor" on the files of each. Start the one with the highest zxid first, whatever the order below.',
 }
 
-export function ensembleStep(command: string, why: string, { target, bundleFlags }: Evidence): Step {
-  if (target !== undefined) {
-    // A comparison reads the files on the hosts, so it needs the inventory rather than the client addresses.
-    const flags = command === 'data compare' ? bundleFlags : ''
-    return { why, command: `zkops ${command}${flags}` }
-  }
-  if (bundleFlags === undefined) return { why, manual: `Run "zkops ${command}" with --connect or --ensemble.` }
-  return { why, manual: `Where the bundle was collected, run: zkops ${command}${bundleFlags}` }
+export function ensembleStep(command: string, why: string, { target, savedFlags }: Evidence): Step {
+  if (target !== undefined) return { why, command: `zkops ${command}` }
+  if (savedFlags === undefined) return { why, manual: `Run "zkops ${command}" with --connect or --ensemble.` }
+  return { why, manual: `Where the bundle was collected, run: zkops ${command}${savedFlags}` }
 }
 
 /** The findings have the details, so a step repeats only the first clause of the message. */
@@ -112,8 +106,9 @@ export function reasonOf({ member, message }: Draft): string {
 }
 
 export function remedyStep(finding: Draft): Step {
-  const { code, remedy = `See "zkops explain ${code}".` } = finding
-  return { why: reasonOf(finding) + detailOf(finding), manual: remedy, resolves: [finding] }
+  const { code, member, remedy = `See "zkops explain ${code}".` } = finding
+  const why = reasonOf(finding) + detailOf(finding)
+  return { why, manual: remedy, code, ...(member !== undefined && { member }), resolves: [finding] }
 }
 
 /** The setting or the log message that a general remedy refers to. */

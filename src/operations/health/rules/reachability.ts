@@ -9,6 +9,7 @@ import {
   sessionTimeoutOf,
   stateOf,
 } from '../../../net/observe/model.ts'
+import { isKnownDown } from '../../../net/platform/model.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
 import { allOf, knownRoles, knownVoters, memberNeed, reports } from '../coverage.ts'
@@ -136,14 +137,14 @@ export const REACHABILITY_RULES: readonly Rule[] = [
       for (const member of members) {
         const platform = platformOf(member)
         // If no member responds, health.no-answer reports that, and only a reason from the platform adds to it.
-        const addsInformation = isAnyUp || platform?.state === 'down'
+        const addsInformation = isAnyUp || isKnownDown(platform)
         if (stateOf(member) !== 'down' || !addsInformation) continue
         const why = member.failures.at(-1)?.message ?? 'no query was sent'
         const subject = member.address.role === 'observer' ? 'the observer' : 'the server'
         yield {
           severity: 'warning',
           member,
-          message: `${subject} ${platform?.state === 'down' ? 'is down' : 'does not respond'}: ${why}`,
+          message: `${subject} ${isKnownDown(platform) ? 'is down' : 'does not respond'}: ${why}`,
           evidence: { sources: member.failures.map(({ source, message }) => ({ source, message })) },
           remedy: platform?.remedy,
         }
