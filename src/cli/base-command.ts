@@ -337,7 +337,7 @@ export abstract class ZkopsCommand extends Command {
   }
 
   /** The note follows a result in text, so that a job which discards stdout sends no mail for it. */
-  private noteCoverage(text: string | undefined): void {
+  protected noteCoverage(text: string | undefined): void {
     if (text === undefined) return
     const lines = text.split('\n').map(printable).join('\n')
     if (this.isTextOutput) this.print(`${lines}\n`)

@@ -19,7 +19,7 @@ export interface LiveTarget extends FoundTarget {
 }
 
 export interface LiveCheck extends HealthResult {
-  readonly members: readonly (MemberHealth & ObservedState)[]
+  readonly members: readonly (MemberHealth & ObservedState & { readonly isIdle: boolean })[]
 }
 
 /** Runs a read-only health check, and adds how each connection failed. `usesExec` allows commands on the members. */
@@ -54,6 +54,7 @@ export async function checkLive(
   })
   const members = health.members.map((member, i): LiveCheck['members'][number] => ({
     ...member,
+    isIdle: observed[i]!.answer?.metrics.get('num_alive_connections') === 0,
     isClientPortClosed: health.findings.some((finding) => isUnreachablePort(finding, member)),
     failure: isKnownDown(member.platform) ? 'refused' : connectionFailure(observed[i]!),
   }))

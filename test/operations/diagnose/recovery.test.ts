@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { planRecovery } from '../../../src/operations/diagnose/recovery/plan.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
+import { NEEDS_HOSTS } from '../../../src/support/advice.ts'
 import { diagnoseFiles, record, recording } from '../../helpers/fixtures/server-logs.ts'
 
 const LEADER = { state: 'leading', condition: 'serving' }
@@ -274,4 +275,20 @@ test('a record of an unknown type is examined like other damage, not like an unk
     record(1, 1, 'ERROR', 'Unable to load database on disk', 'java.io.IOException: Unsupported Txn with type=99')
   const { findings } = await diagnoseFiles({ 'zk.log': log })
   expect(findings[0]).toMatchObject({ code: 'log.unknown-type', next: 'zkops data doctor /conf/zoo.cfg' })
+})
+
+test('on a member, the access to another host comes before the work by hand on it', () => {
+  const collected = {
+    servers: [
+      { id: 1, exec: 'local' },
+      { id: 2, exec: null },
+      { id: 3, exec: null },
+    ],
+  }
+  const onMember = { collected, servers: [{ id: 1, config: '/etc/zk/zoo.cfg' }] }
+  expect(recoveryOf([LEADER, FOLLOWER, DOWN], undefined, onMember).slice(0, 2)).toEqual([
+    { why: expect.stringContaining('does not reach server 3'), manual: NEEDS_HOSTS },
+    { why: 'server 3 is not running', manual: expect.stringContaining('"zkops data doctor /etc/zk/zoo.cfg"') },
+  ])
+  expect(recoveryOf([DOWN, FOLLOWER, LEADER], undefined, onMember)[0].command).toBe('zkops data repair --member 1')
 })

@@ -22,6 +22,7 @@ import type { TaskContext } from '../../../support/progress.ts'
 import { ensureWatchdog } from '../../../support/watchdog.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import { checkLive, type LiveCheck, type LiveTarget } from '../live.ts'
+import { noClientsAdvice } from '../no-clients.ts'
 import { type ObservedState, startTimeOf } from '../present.ts'
 import { BUNDLE_VERSION, type Manifest } from './bundle.ts'
 import { clockOffsets } from './clocks.ts'
@@ -50,6 +51,8 @@ export interface CollectedBundle {
   /** Exists until the process exits. */
   readonly directory: string
   readonly target: Target
+  /** What to check if the diagnosis finds no fault. */
+  readonly furtherCheck: string | undefined
 }
 
 const SURVEY_TIMEOUT_MS = 30_000
@@ -127,7 +130,7 @@ export async function collectBundle({
   writer.manifest(manifest)
   if (save !== undefined) await saveBundle(directory, save)
   progress.finish()
-  return { directory, target }
+  return { directory, target, furtherCheck: noClientsAdvice(health, target) }
 }
 
 /** A process that has lasted is past the faults that a start can have, and may be writing its files. */

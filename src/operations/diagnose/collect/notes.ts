@@ -5,7 +5,6 @@ import { POD_PERMISSIONS } from '../../../net/platform/model.ts'
 import { numberedName } from '../../../serverlog/member-names.ts'
 import { NEEDS_HOSTS, NEEDS_ROOT } from '../../../support/advice.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { quoted } from '../../../support/shell-words.ts'
 import { incomplete } from '../inputs.ts'
 import { secondsText } from '../problem.ts'
 import type { DiagnosisFinding } from '../result.ts'
@@ -52,12 +51,14 @@ export function collectionNotes(bundle: Bundle, recognized: ReadonlySet<string>)
 const nameOf = ({ id, host }: CollectedMember): string => numberedName(id, host)
 
 function problemNote(problem: CollectionProblem, collected: CollectedMember): Finding {
-  const { id, host, answered, platform } = collected
+  const { id, answered, platform } = collected
   const member = String(id)
   const message = `the evidence of ${nameOf(collected)} is incomplete: ${problem.message}`
   if (problem.kind === 'other-host') {
-    const remedy = `Run: zkops diagnose --connect ${quoted(`ssh://${host}`)} --sudo`
-    return collectFinding('diagnose.not-collected', answered ? 'info' : 'warning', message, { member, remedy })
+    return collectFinding('diagnose.not-collected', answered ? 'info' : 'warning', message, {
+      member,
+      remedy: NEEDS_HOSTS,
+    })
   }
 
   // diagnose.not-running already says why a stopped container cannot be entered.

@@ -7,8 +7,10 @@
  */
 
 import { diagnoseCommand } from '../../../ensemble/remedies.ts'
+import { NEEDS_HOSTS } from '../../../support/advice.ts'
 import { type Draft, worded } from '../draft.ts'
 import { isCause } from '../finding-roles.ts'
+import { listText } from '../problem.ts'
 import type { DiagnoseResult } from '../result.ts'
 import { type Evidence, memberFacts } from './evidence.ts'
 import { memberSteps } from './member-steps.ts'
@@ -26,7 +28,7 @@ export function planRecovery(
     return worded(next === undefined ? finding : { ...finding, next })
   })
   const distinctSteps = new Map(
-    steps.map(({ resolves, isNextFor, ...step }) => [step.command ?? step.why + step.manual, step]),
+    steps.map(({ resolves, isNextFor, byHandOn, ...step }) => [step.command ?? step.why + step.manual, step]),
   )
   return { findings, recovery: [...distinctSteps.values()] }
 }
@@ -47,10 +49,18 @@ function stepsFor(faults: readonly Draft[], risks: readonly Draft[], evidence: E
   const causes = unresolvedFaults.filter(({ code }) => faults.some(({ consequenceOf }) => consequenceOf === code))
   const others = unresolvedFaults.filter((fault) => !causes.includes(fault))
   return [
+    ...(collected === undefined ? [] : accessSteps([...protect, ...restore])),
     ...protect,
     ...remedySteps(causes, faults[0]),
     ...restore,
     ...remedySteps([...others, ...risks], faults[0]),
     ensembleStep('health check', 'verify the result', evidence),
   ]
+}
+
+/** With access to a host, zkops finds the cause there, and a command with its own checks replaces the work by hand. */
+function accessSteps(steps: readonly Step[]): readonly Step[] {
+  const names = [...new Set(steps.flatMap(({ byHandOn }) => byHandOn ?? []))]
+  if (names.length === 0) return []
+  return [{ why: `zkops does not reach ${listText(names)}, so the steps below are manual work`, manual: NEEDS_HOSTS }]
 }

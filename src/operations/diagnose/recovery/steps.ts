@@ -14,6 +14,8 @@ export interface Step extends RecoveryStep {
   readonly resolves?: readonly Draft[]
   /** The findings whose next command is that of this step. */
   readonly isNextFor?: readonly Draft[]
+  /** The member on whose host the operator has to work, because zkops does not reach it. */
+  readonly byHandOn?: string
 }
 
 /**
@@ -60,8 +62,8 @@ export const resolving = (step: Step, resolves: readonly Draft[]): Step => ({ ..
  * for the machine that collected the bundle, or instructions for the host.
  */
 export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, why: string, evidence: Evidence): Step {
-  const { id, logged, condition, faults } = member
   const { collected, savedFlags, target, present } = evidence
+  const { id, name, condition, faults } = member
   const { remedyFlags, onHost } = ACTIONS[action]
   const stopsOnlyServer = action === 'repair' && present?.members.length === 1 && condition !== 'down'
   const hold = action === 'save' ? '' : holdFlag(id, 'data repair', evidence)
@@ -74,11 +76,17 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   const isFromSavedBundle = savedFlags !== undefined && target === undefined
   if (isFromSavedBundle) return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
 
-  const files = quoted(logged?.config?.startsWith('/') ? logged.config : 'zoo.cfg')
+  const files = quoted(configPathOf(member, evidence))
   const text = onHost
     .replaceAll('FILES', () => files)
     .replace(' PEERS', () => (target ? selectingFlags(target) : ' --connect LEADER:PORT'))
-  return { why, manual: `On ${hostOf(member)}, ${text}.` }
+  return { why, manual: `On ${hostOf(member)}, ${text}.`, byHandOn: name }
+}
+
+/** A member whose host was not read is taken to be installed like one whose host was. */
+function configPathOf({ logged }: MemberFacts, { servers, collected }: Evidence): string {
+  const models = collected === undefined ? [logged] : [logged, ...servers]
+  return models.map((server) => server?.config).find((path) => path?.startsWith('/')) ?? 'zoo.cfg'
 }
 
 export const startStep = ({ id }: MemberFacts): Step => ({
