@@ -292,3 +292,10 @@ test('on a member, the access to another host comes before the work by hand on i
   ])
   expect(recoveryOf([DOWN, FOLLOWER, LEADER], undefined, onMember)[0].command).toBe('zkops data repair --member 1')
 })
+
+test('a member that is the only one in reach is suspected of being cut off', () => {
+  const unknown = { state: 'unknown', condition: 'unknown' }
+  const alone = { ...LOOKING, condition: 'no-leader' }
+  const [first] = recoveryOf([unknown, alone, unknown], [fault('diagnose.sync-timeout', 2)])
+  expect(first.manual).toMatch(/^Check the firewall and the network of the host of server 2\./)
+})

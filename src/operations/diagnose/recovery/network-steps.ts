@@ -26,6 +26,9 @@ export function networkSteps(
   const waitingMembers = members.filter(
     (member) => WITHOUT_LEADER.has(member.condition) && !hasOwnFault(member, evidence),
   )
+  const isOnlyOneSeen = members.length > 2 && members.filter(({ condition }) => condition !== 'unknown').length === 1
+  if (isOnlyOneSeen && waitingMembers.length === 1) return [ownNetworkStep(waitingMembers[0]!, faults)]
+
   const hasLeader = members.some(({ state, outsider }) => state === 'leading' && !outsider)
   const shouldHaveJoined = hasLeader ? waitingMembers.length > 0 : waitingMembers.length > members.length / 2
   if (!shouldHaveJoined) return []
@@ -34,6 +37,15 @@ export function networkSteps(
   const why = `the evidence does not decide which path ${waitingMembers[0]!.name} lacks`
   const networkCheck = ensembleStep('health network', why, evidence)
   return cause === undefined ? [networkCheck] : [remedyStep(cause), networkCheck]
+}
+
+/** One host that is cut off is more likely than the loss of all others, which may well be serving. */
+function ownNetworkStep({ name }: MemberFacts, faults: readonly Draft[]): Step {
+  return {
+    why: `${name} has no leader, and zkops reaches no other member`,
+    manual: `Check the firewall and the network of the host of ${name}. If they work, check the other hosts.`,
+    resolves: faults.filter(({ code }) => NETWORK.has(code)),
+  }
 }
 
 function hasOwnFault(member: MemberFacts, evidence: Evidence): boolean {
