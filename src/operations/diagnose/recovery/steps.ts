@@ -98,7 +98,7 @@ export const startStep = ({ id }: MemberFacts): Step => ({
 export const startOrderStep: Step = {
   why: 'the first quorum discards writes that only a stopped member has',
   manual:
-    'Before you start a member, run "zkops data doctor" on the files of each. Start the one with the highest zxid first, whatever the order below.',
+    'Before you start a member, run "zkops data doctor ZOO_CFG" on the files of each. Start the one with the highest zxid first, whatever the order below.',
 }
 
 export function ensembleStep(command: string, why: string, { target, savedFlags }: Evidence): Step {
