@@ -37,14 +37,12 @@ export function chartRefusal(facts: string): Refusal | null {
   const isGenerated = GENERATED_SOURCE.test(factOf(facts, 'source') ?? '')
   if (isGenerated || regenerationOf(facts, isRecreated) === undefined) return null
   const setting = REPLICA_SETTINGS[factOf(facts, 'image') ?? ''] ?? 'the replica count and the server list'
-  const steps = [
-    'Take a backup, and check that all members are in sync: zkops health check',
-    `Change ${setting} by one, and apply it. Do not use "kubectl scale", which leaves the server lists as they are`,
-    'Wait until all pods have restarted. Clients may be interrupted. If the update stalls, delete the old pods one at a time',
-    'Check that every member has the new list and is in sync: zkops health check',
-    'Repeat from step 2 for each further member: a larger step can give two leaders',
+  const sentences = [
+    'the chart, operator or manifest of this StatefulSet writes zoo.cfg and owns the membership',
+    'Take a backup first',
+    `Change ${setting} by one at a time, because a larger step can give two leaders, and do not use "kubectl scale"`,
+    'Wait until all pods have restarted (see "zkops help resize-a-statefulset")',
+    'Before and after each step, check that all members are in sync with "zkops health check"',
   ]
-  const lead =
-    'the chart, operator or manifest of this StatefulSet writes zoo.cfg and owns the membership. Change it there:'
-  return refusal('regenerated', [lead, ...steps.map((step, i) => `  ${i + 1}. ${step}`)].join('\n'))
+  return refusal('regenerated', sentences.join('. '))
 }

@@ -13,6 +13,8 @@ test.each([
     code: 'refused.regenerated',
     why: expect.stringContaining(setting),
   })
+  // A refusal is printed with its line breaks escaped.
+  expect(chartRefusal(`${IN_CONTAINER}\n${fact}`)!.why).not.toContain('\n')
 })
 
 test.each([

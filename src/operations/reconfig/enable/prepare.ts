@@ -144,7 +144,7 @@ async function withChartAdvice(change: Change, target: Target, signal: AbortSign
   const { refused } = change
   const chartRefusal = refused?.code === 'refused.regenerated' ? await findChartRefusal(target, signal) : null
   if (refused === null || chartRefusal === null) return change
-  return { ...change, refused: { ...refused, why: `${chartRefusal.why}\nTo enable reconfig anyway: ${refused.why}` } }
+  return { ...change, refused: { ...refused, why: `${chartRefusal.why}. To enable reconfig anyway: ${refused.why}` } }
 }
 
 const notChecked = (what: string): Finding => reconfigFinding('reconfig.not-checked', 'info', `not checked: ${what}`)
