@@ -41,6 +41,8 @@ describeInFull('without a zkops.yaml', () => {
     expect(elected.map(({ at }) => at)).toEqual(elected.map(({ at }) => at).sort())
     expect(past.some(({ source }) => source.startsWith('journalctl'))).toBe(true)
     expect((await onMember.type('zkops logs -n 5 --sudo')).match(/^server\.\d/gm)).toEqual(Array(5).fill('server.2'))
+    // The journal of this unit has only the launcher's lines, so its denial is a note.
+    if (name === 'forking') expect(await onMember.type('zkops logs -n 5')).toMatch(/^note: server 2: .* journal /m)
 
     const follow = ensemble.spawn(`logs -f -n 0 ${target}`)
     await follow.printed(/Server 3 logs to/)
