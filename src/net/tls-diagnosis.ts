@@ -1,6 +1,6 @@
 /* Distinguishes a running server that does not match our TLS settings from one that is down. */
 import { isCode } from '../support/errors.ts'
-import { hostPort } from '../support/host-port.ts'
+import { type HostPort, hostPort } from '../support/host-port.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from './admin/four-letter.ts'
 import type { Endpoint, ExchangeOptions } from './exchange.ts'
 import { isKeeperReply } from './observe/keeper.ts'
@@ -29,12 +29,12 @@ export async function diagnoseTls(endpoint: Endpoint, options: ExchangeOptions):
     message: `${hostPort(endpoint)} is up but ${text}`,
     hint,
   })
-  const plaintextReply = fourLetterCommand(host, port, 'srvr', { ...options, tls: null }).catch(() => '')
-  if (tls === null && isZooKeeper(await plaintextReply)) return null
+  const isPlaintext = answersInPlaintext(endpoint, options)
+  if (tls === null && (await isPlaintext)) return null
 
   const handshake = await servedChain(endpoint, options)
   if (handshake.state !== 'tls') {
-    return isZooKeeper(await plaintextReply) ? problem('does not use TLS', HINTS.disable) : null
+    return (await isPlaintext) ? problem('does not use TLS', HINTS.disable) : null
   }
   if (tls === null) return problem('requires TLS', HINTS.enable)
   // An expired server certificate locks out every client, so it counts as an outage and not as a settings problem.
@@ -56,6 +56,10 @@ export async function diagnoseTls(endpoint: Endpoint, options: ExchangeOptions):
   }
   if (!handshake.refusedUs && !tlsErrorCode.includes('ALERT')) return null
   return problem(`${tls.cert === undefined ? 'requires a' : 'rejects the'} TLS client certificate`, HINTS.client)
+}
+
+export function answersInPlaintext({ host, port }: HostPort, options: ExchangeOptions): Promise<boolean> {
+  return fourLetterCommand(host, port, 'srvr', { ...options, tls: null }).then(isZooKeeper, () => false)
 }
 
 /** Whether a reply to srvr comes from ZooKeeper or ClickHouse Keeper. */

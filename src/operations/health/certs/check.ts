@@ -17,6 +17,7 @@ import { routesOf } from '../../../ensemble/routes.ts'
 import { callerOf } from '../../../ensemble/security/caller.ts'
 import type { TlsMaterial } from '../../../net/exchange.ts'
 import { servedChain } from '../../../net/served-chain.ts'
+import { answersInPlaintext } from '../../../net/tls-diagnosis.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
 import { type GivenStore, readGivenFiles } from './given-files.ts'
@@ -133,14 +134,16 @@ async function probePorts(
   signal: AbortSignal,
 ): Promise<readonly ProbedPort[]> {
   const probedPorts = await Promise.all(
-    ports.map(async (port): Promise<ProbedPort> => {
-      const endpoint = { host: port.host, port: port.port, tls }
-      const served = await servedChain(endpoint, { timeoutMs: target.timeoutMs, routes: routesOf(target), signal })
-      return { ...port, served }
+    ports.map(async (port): Promise<readonly ProbedPort[]> => {
+      const options = { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }
+      // A plaintext client port would log a handshake as a fault of some client.
+      const mayBePlain = port.member === null && !port.certain
+      if (mayBePlain && (await answersInPlaintext(port, options))) return []
+      return [{ ...port, served: await servedChain({ host: port.host, port: port.port, tls }, options) }]
     }),
   )
   // A port that need not use TLS, such as that of the AdminServer, is reported only if it does.
-  return probedPorts.filter(({ certain, served }) => certain || served.state === 'tls')
+  return probedPorts.flat().filter(({ certain, served }) => certain || served.state === 'tls')
 }
 
 const hasElectionPort = (ports: readonly TlsPort[], id: number): boolean =>
