@@ -28,7 +28,7 @@ export function* badStores({ members, unread }: CertificateCheckInput): Generato
 }
 
 function remedyOf({ remedy, why }: Problem): string | undefined {
-  return remedy ?? (why.endsWith('(denied)') ? `To check it, ${GET_ROOT}` : undefined)
+  return remedy ?? (/\((denied|inaccessible)\)$/.test(why) ? `To check it, ${GET_ROOT}` : undefined)
 }
 
 /** A store that could not be judged is a warning if the operator can do something about it, and otherwise a note. */
