@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import { parseServerId } from '../../support/id64.ts'
 import type { Resolver } from '../../target/resolver.ts'
+import { serverIdOf } from '../../target/server-name.ts'
 import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
@@ -33,7 +33,7 @@ const RISKS = [
 export const ROLL = {
   ...LIVE,
   member: Flags.string({
-    summary: 'Ids of the members to restart (default: all).',
+    summary: 'Ids or hosts of the members to restart (default: all).',
     helpValue: '<ids>',
     aliases: ['servers'],
     multiple: true,
@@ -79,16 +79,18 @@ export function acceptedRisks(values: readonly string[] = []): readonly string[]
 
 type RollFlags = FlagValues<typeof ROLL> & Partial<FlagValues<typeof ROLLBACK>>
 
-/** Converts the flags to options for a rolling restart. Throws `usage` for an invalid server id. */
+/** Converts the flags to options for a rolling restart. Throws `usage` for an unknown member. */
 export async function rollOptions(flags: RollFlags, targets: Resolver) {
   const { member, exec, settle, wait } = flags
+  const accept = acceptedRisks(flags.accept)
+  const live = await targets.live(liveOptions(flags))
   return {
-    servers: member?.flatMap((ids) => ids.match(/[^,]+/g) ?? []).map(parseServerId),
+    servers: member?.flatMap((list) => list.match(/[^,]+/g) ?? []).map((name) => serverIdOf(name, live.target.servers)),
     exec,
     settleMs: settle,
     waitMs: wait,
-    accept: acceptedRisks(flags.accept),
+    accept,
     rollback: flags.rollback,
-    live: await targets.live(liveOptions(flags)),
+    live,
   }
 }
