@@ -1,15 +1,23 @@
 import * as Flags from '@oclif/core/flags'
 import { checkCaller } from '../../change/files/caller-access.ts'
 import { example } from '../../cli/base-command.ts'
-import { ChangeCommand } from '../../cli/change-command.ts'
+import { ChangeCommand, type ExecutionFlags } from '../../cli/change-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
+import { duration, type FlagValues, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { HOLD } from '../../cli/flags/hold.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/input.ts'
+import { liveOptions } from '../../cli/flags/live.ts'
 import { MEMBER_TARGET, memberFilesRequest } from '../../cli/flags/member-change.ts'
 import { type PurgeChange, type PurgeOptions, planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+
+type PurgeFlags = FlagValues<typeof DataPurge.flags> & ExecutionFlags
+
+function setExitCodeIfBlocked(change: PurgeChange): PurgeChange {
+  if (change.blocked) process.exitCode = ExitCode.Findings
+  return change
+}
 
 export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
@@ -34,15 +42,37 @@ export default class DataPurge extends ChangeCommand {
     'keep-for': duration({ summary: 'Period in which every point in time stays restorable.' }),
     'jute-maxbuffer': juteMaxbuffer,
     ...MEMBER_TARGET,
+    all: Flags.boolean({
+      summary: 'Purge every member, one at a time, each with its own plan.',
+      exclusive: ['member', 'config', 'log-dir', 'json'],
+    }),
     ...HOLD,
   }
 
-  async run(): Promise<PlanResult | ChangeResult> {
-    const { args, flags: typedFlags } = await this.parse(DataPurge)
-    const flags = await this.withDefaultInput(typedFlags, [args.directory], { inPlace: true, members: 'only' })
-    const hasDefaultRetention = args.directory === undefined && typedFlags.config === undefined
+  async run(): Promise<PlanResult | ChangeResult | undefined> {
+    const { args, flags } = await this.parse(DataPurge)
+    if (!flags.all) return this.purge(args.directory, flags)
+    if (args.directory !== undefined) {
+      throw new ZkopsError('usage', `cannot use both --all and "${args.directory}": pass one of them`)
+    }
+
+    const { allMemberIds } = await import('../../operations/member/purge.ts')
+    const exitCodes: number[] = []
+    for (const member of allMemberIds(await this.targets.hosts(liveOptions(flags)))) {
+      this.print(`Server ${member}:\n`)
+      this.targets.selectMember(member)
+      await this.purge(undefined, { ...flags, member })
+      exitCodes.push(Number(process.exitCode ?? ExitCode.Ok))
+    }
+    process.exitCode = Math.max(...exitCodes)
+    return undefined
+  }
+
+  private async purge(directory: string | undefined, typedFlags: PurgeFlags): Promise<PlanResult | ChangeResult> {
+    const flags = await this.withDefaultInput(typedFlags, [directory], { inPlace: true, members: 'only' })
+    const hasDefaultRetention = directory === undefined && typedFlags.config === undefined
     const options = {
-      directory: args.directory,
+      directory,
       keep: flags.keep,
       keepForMs: flags['keep-for'],
       hasDefaultRetention,
@@ -50,11 +80,7 @@ export default class DataPurge extends ChangeCommand {
       ...this.input(flags),
     }
 
-    const member = memberFilesRequest(flags, [args.directory, flags.config, flags['log-dir']], this.targets)
-    const setExitCodeIfBlocked = (change: PurgeChange): PurgeChange => {
-      if (change.blocked) process.exitCode = ExitCode.Findings
-      return change
-    }
+    const member = memberFilesRequest(flags, [directory, flags.config, flags['log-dir']], this.targets)
     if (member === undefined) {
       const change = setExitCodeIfBlocked(await planPurge(options))
       return this.change(checkCaller(change), flags)

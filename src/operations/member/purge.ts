@@ -3,14 +3,25 @@ import { dirname } from 'node:path'
 import { accessRefusal } from '../../change/member/edit-refusal.ts'
 import { runOnHost } from '../../change/member/host.ts'
 import { leaseRefusal, requireNoChange } from '../../change/member/lease.ts'
+import type { TargetHosts } from '../../config/inventory/target.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
+import { isLocalHost } from '../../hosts/member-host.ts'
+import { NEEDS_HOSTS } from '../../support/advice.ts'
 import { type Applied, makePlan, refusedPreview } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts'
 import { type CopyRequest, openCopy } from './copy.ts'
 import { onMember } from './plan.ts'
 
 type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'hasDefaultRetention' | 'juteMaxbuffer'>
+
+/** The members for --all. Throws `usage` unless there is a way to the files of each. */
+export function allMemberIds({ servers }: Pick<TargetHosts, 'servers'>): readonly number[] {
+  const hasAccess = servers.length > 0 && servers.every(({ exec, host }) => exec !== null || isLocalHost(host))
+  if (hasAccess) return servers.map(({ id }) => id)
+  throw new ZkopsError('usage', 'cannot purge all members: there is no access to all hosts', { hint: NEEDS_HOSTS })
+}
 
 /** Throws as `planPurge` and `openCopy` do. */
 export async function planMemberPurge(
