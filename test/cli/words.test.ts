@@ -89,7 +89,34 @@ test.each([
   ['restart', 'roll restart --here'],
   ['restart 2 3', 'roll restart --member=2,3'],
   ['restart --all -c ssh://zk1', 'roll restart -c ssh://zk1'],
+  ['restart zk2', 'roll restart --member=zk2'],
   ['inspect list', 'inspect list'],
+  ['status zk1', 'ensemble status --connect=zk1'],
+  ['status ssh://zk', 'ensemble status --connect=ssh://zk'],
+  ['status leader', 'ensemble status leader'],
+  ['status --all', 'ensemble status'],
+  ['ruok localhost', 'ensemble metrics --command ruok --here --connect=localhost'],
+  ['ruok --all', 'health check'],
+  ['mntr 10.0.0.1', 'ensemble metrics --command mntr --here --connect=10.0.0.1'],
+  ['mntr p99', 'ensemble metrics p99 --command mntr --here'],
+  ['cons 10.0.0.1', 'ensemble metrics 10.0.0.1 --command cons --here'],
+  ['certs zk1.pem', 'health certs zk1.pem'],
+  ['ls zk1:2181,zk2:2181/app', 'znode ls /app --connect=zk1:2181,zk2:2181'],
+  ['set /a zk1:2181/app', 'znode set /a zk1:2181/app'],
+  ['diff -c zk1', 'ensemble divergence -c zk1'],
+  ['compare --path /a', 'ensemble divergence --path /a'],
+  ['diff /app/a /app/b', 'znode diff live live --path=/app/a --path-b=/app/b'],
+  [`compare ${SNAPSHOT} /app/b`, `znode diff ${SNAPSHOT} /app/b`],
+  ['history /a', 'log history /a'],
+  ['remove /a', 'znode rm /a'],
+  ['remove 4', 'reconfig remove 4'],
+  ['du -h /a', 'znode du /a'],
+  ['export /a a.jsonl', 'znode export /a --output=a.jsonl'],
+  ['import a.jsonl /b', 'znode import a.jsonl --to=/b'],
+  ['-c zk1 upgrade 3.9.5', 'roll upgrade -c zk1 --to=3.9.5'],
+  ['backup --to /b', 'backup create --repo /b'],
+  ['restore /b --install', 'backup restore --install --repo=/b'],
+  ['restore --server 1=a 2=b', 'backup restore --server 1=a 2=b'],
 ])('%s runs %s', async (line, meant) => {
   expect(text(await translated(line))).toBe(meant)
 })
@@ -107,9 +134,20 @@ test.each([
   ['ls / --auth digest:bob:s3cret', 'Run: zkops ls / --auth-user bob'],
   ['addauth digest bob:s3cret', 'Run: zkops shell --auth-user bob'],
   ['removewatches -c /a', 'Run: zkops watch /'],
+  ['history', 'Run: zkops shell'],
+  ['stop 2 -c ssh://zk1', 'Run: zkops restart 2 -c ssh://zk1 --dry-run'],
   ['srst -c zk1:2182', 'Run: echo srst | nc zk1 2182'],
 ])('%s leads to one line', async (line, hint) => {
   expect(await hintOf(line)).toBe(hint)
+})
+
+test('-h asks for help, except with the words that print sizes', () => {
+  const isHelp = (line) => findCommand(vocabulary.ids, line.split(' ')).isHelp
+  expect(['df -h', '-c zk1 du -h /', 'du --help', 'znode du -h', 'ls -h'].filter(isHelp)).toEqual([
+    'du --help',
+    'znode du -h',
+    'ls -h',
+  ])
 })
 
 describe('the table', () => {

@@ -35,6 +35,18 @@ function selectsTarget(token: Token): boolean {
   return isTargetFlag(flag) || isLoginFlag(flag) || ACCESS_FLAG.test(flag)
 }
 
+/** As in zkServer.sh, "start" and "stop" alone mean the server of this host. Undefined unless a service runs it. */
+export async function serviceAdvice(name: readonly string[], tokens: readonly Token[]): Promise<Advice | undefined> {
+  const verb = name.at(-1)
+  if (verb !== 'start' && verb !== 'stop') return undefined
+  const namesServer = tokens.some(({ flag = '' }) => flag !== '--sudo' && !ZKOPS_ONLY_SWITCH.test(flag))
+  const { connect, ensemble } = withTargetVariables({}, process.env)
+  if (namesServer || connect || ensemble || process.env.ZKOPS_NO_LOCAL) return undefined
+  const { localServiceCommand } = await import('../../target/local-service.ts')
+  const run = await localServiceCommand(verb)
+  return run === undefined ? undefined : { why: 'that is left to the service that runs the server of this host', run }
+}
+
 export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError {
   const values = placeholderValues(line)
   const command = run.replace(PLACEHOLDER, (_, space: string, key: string) => (values[key] ? space + values[key] : ''))

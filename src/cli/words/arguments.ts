@@ -1,7 +1,8 @@
 /* Arguments that other tools take by position, or in another form. */
 import { existsSync } from 'node:fs'
 import { posix } from 'node:path'
-import { argumentsOf, type Token, wordsOf } from './tokens.ts'
+import { targetIn } from './addresses.ts'
+import { argumentsOf, isTargetFlag, type Token, wordsOf } from './tokens.ts'
 
 /** A command with the tokens that were typed, and the words that its short name stands for. */
 export interface Line {
@@ -21,8 +22,16 @@ const OFFLINE_COMMANDS: Readonly<Record<string, string>> = {
 }
 const DATA_FILE = /(^|\/)(version-2\/?|snapshot\.[\da-f]+(\.\w+)?)$/
 const LOG_FILE = /(^|\/)log\.[\da-f]+$/
-/** The host needs a letter or a dot, so that a server id is not mistaken for one. */
-const HOST_AND_PORT = /^[\w.-]*[a-z.][\w.-]*:\d{4,5}$/i
+/** The argument after a command's own, by its position, and the flag that it stands for. */
+const FLAG_ARGUMENTS: Readonly<Record<string, readonly [position: number, flag: string]>> = {
+  'znode:export': [1, '--output'],
+  'znode:import': [1, '--to'],
+  'ensemble:watches': [0, '--path'],
+  'roll:upgrade': [0, '--to'],
+  'backup:ls': [0, '--repo'],
+  'backup:verify': [0, '--repo'],
+  'backup:restore': [0, '--repo'],
+}
 const VALUE_FLAG = /^(-e|--(data|file|null|edit))$/
 const VERSION_POSITIONS: Readonly<Record<string, number>> = { 'znode:set': 2, 'znode:rm': 1 }
 const ACL = /^\w+:.*:[cdrwa]+$/
@@ -39,10 +48,17 @@ export function offlineCommand({ id, implied, tokens }: Line): string | undefine
   return DATA_FILE.test(path) || (cannotBeZnode && existsSync(`${path}/version-2`)) ? OFFLINE_COMMANDS[id] : undefined
 }
 
-/** The server in the arguments, if they are HOST PORT as for nc, or HOST:PORT. */
-export function addressIn({ tokens }: Line): string | undefined {
-  const address = wordsOf(argumentsOf(tokens)).join(':')
-  return HOST_AND_PORT.test(address) ? address : undefined
+/** Moves an argument that the command would reject into the flag that takes it, as in "export /app app.jsonl". */
+export function withFlagArgument(line: Line): Line {
+  const { id, implied, tokens } = line
+  const [position, flag] = FLAG_ARGUMENTS[id] ?? []
+  const args = argumentsOf(tokens)
+  if (position !== args.length - 1 || tokens.some((token) => token.flag === flag)) return line
+  const token = args[position]!
+  // Some flags take several values, as --server does.
+  const previous = tokens[tokens.indexOf(token) - 1]
+  if (previous?.value !== undefined && !isTargetFlag(previous.flag)) return line
+  return { id, implied: [...implied, `${flag}=${token.words[0]}`], tokens: tokens.filter((other) => other !== token) }
 }
 
 /** Turns the arguments that other tools take by position into the corresponding flags. */
@@ -56,7 +72,7 @@ export function withKnownArguments(line: Line): Line {
     tokens: tokens.filter((token) => !movedArgs.includes(token)),
   })
 
-  const address = /^(ensemble|health):/.test(id) ? addressIn(line) : undefined
+  const address = targetIn(line)
   if (address !== undefined) return asFlag('--connect', args, address)
   // zkCli.sh takes `create PATH DATA ACL`.
   if (id === 'znode:create' && ACL.test(thirdArg ?? '')) return asFlag('--acl', [args[2]!])

@@ -3,7 +3,8 @@
  * other tools are replaced, and the flags that a short form (such as `ls` for `znode ls`) implies are appended.
  */
 
-import { type Line, withKnownArguments, withPrefixRule, withZnodeBelow } from './arguments.ts'
+import { withAddressOfZnode } from './addresses.ts'
+import { type Line, withFlagArgument, withKnownArguments, withPrefixRule, withZnodeBelow } from './arguments.ts'
 import { withValue } from './placeholders.ts'
 import { argumentsOf, type KnownFlags, type Token } from './tokens.ts'
 
@@ -28,6 +29,8 @@ export function commandArgv(
     line = withZnodeBelow(parentPath, line, args.znode.required !== true)
   }
   if (isShortForm) line = withKnownArguments(line)
+  if (isShortForm && args.znode !== undefined) line = withAddressOfZnode(line)
+  line = withFlagArgument(line)
   const argv = line.tokens.flatMap((token) => translateToken(token, flags))
   return withFlags(argv, withPrefixRule(line).implied)
 }

@@ -5,7 +5,7 @@ import { ENSEMBLE_VIEWS } from '../../support/words/table.ts'
 import type { Line } from './arguments.ts'
 import { isKnownFlag, type KnownFlags, type Token } from './tokens.ts'
 
-const ENSEMBLE_FLAGS = ['--member', '--ensemble', '--inventory', '--config', '--command', '--cluster']
+const ENSEMBLE_FLAGS = ['--member', '--ensemble', '--inventory', '--config', '--command', '--cluster', '--all']
 
 const isJson = ({ flag, meaning }: Token): boolean => flag === '--json' || meaning === '--json'
 

@@ -4,15 +4,16 @@
  * another command, as in `get -w`. A word without an equivalent has advice instead, which is thrown as an error.
  */
 
-import { commandName, type FoundCommand, resolveMeaning } from '../../support/words/find-command.ts'
+import { commandName, type FoundCommand } from '../../support/words/find-command.ts'
 import type { Advice } from '../../support/words/table.ts'
-import { adviceError } from './advice.ts'
-import { addressIn, type Line, offlineCommand } from './arguments.ts'
+import { adviceError, serviceAdvice } from './advice.ts'
+import type { Line } from './arguments.ts'
 import { commandArgv, type Syntax } from './command-argv.ts'
 import { keptMeaning } from './kept-meaning.ts'
-import { withPlaceholdersFilled, withValue } from './placeholders.ts'
+import { withPlaceholdersFilled } from './placeholders.ts'
+import { bareConfig, redirectByArguments, redirectByFlag } from './redirects.ts'
 import { unknownCommand } from './suggest.ts'
-import { argumentsOf, type Token, tokenize, wordsOf } from './tokens.ts'
+import { type Token, tokenize, wordsOf } from './tokens.ts'
 
 export interface Vocabulary {
   readonly ids: readonly string[]
@@ -44,16 +45,17 @@ export async function translate(
   const { name, advice } = match
 
   const typedLine = await readLine(vocabulary, match.id, match.implied, [...match.leading, ...match.rest])
-  if (advice !== undefined) {
-    throw adviceError(advice, { name, tokens: await tokensWithTarget(vocabulary, typedLine, target) })
-  }
-
   const isShortForm = name.join(':') !== match.id
   // `ls snapshot.1f` reads a file. In the shell, which sets `cwd`, the same argument is a znode.
   const mayArgumentsSelectCommand = isShortForm && cwd === undefined
   let redirectedLine = redirectByFlag(typedLine, ids)
   if (mayArgumentsSelectCommand) redirectedLine ??= redirectByArguments(typedLine, name)
   redirectedLine ??= bareConfig(typedLine)
+  if (advice !== undefined && redirectedLine === undefined) {
+    const tokens = await tokensWithTarget(vocabulary, typedLine, target)
+    throw adviceError((await serviceAdvice(name, tokens)) ?? advice, { name, tokens })
+  }
+
   let line = redirectedLine === undefined ? typedLine : await retokenize(vocabulary, redirectedLine)
   if (!ids.includes(line.id)) {
     throw await unknownCommand({ ...match, leading: [...target, ...match.leading] }, vocabulary)
@@ -101,31 +103,4 @@ const hasAdvice = (token: Token): token is Token & { readonly meaning: Advice } 
 /** The line that prints what --help asks for. */
 export function helpLine({ name, rest }: FoundCommand): Translated {
   return { id: 'help', argv: ['--', ...name, ...rest.slice(0, 1), '--help'] }
-}
-
-/** The line for the command that a flag selects, as in "get -w". If several do, "reconfig add" wins. */
-function redirectByFlag({ tokens }: Line, ids: readonly string[]): Line | undefined {
-  const candidates = tokens.flatMap((token) => {
-    const { id, implied } = resolveMeaning(ids, token.meaning ?? '')
-    const namesCommand = id !== ''
-    if (!namesCommand) return []
-    return [{ id, implied: withValue(implied, token), tokens: tokens.filter((other) => other !== token) }]
-  })
-  return candidates.find(({ id }) => id === 'reconfig:add') ?? candidates[0]
-}
-
-/** Without a command, the topic "config" shows the settings. */
-function bareConfig(line: Line): Line | undefined {
-  const isBare = line.id === 'config' && argumentsOf(line.tokens).length === 0
-  return isBare ? { ...line, id: 'ensemble:metrics', implied: ['--settings'] } : undefined
-}
-
-/** The line for the command that the arguments select. Without a path, "stat" is the four-letter command. */
-function redirectByArguments(line: Line, name: readonly string[]): Line | undefined {
-  const hasPath = argumentsOf(line.tokens).length > 0 && addressIn(line) === undefined
-  if (name.join(' ') === 'stat' && !hasPath) {
-    return { ...line, id: 'ensemble:metrics', implied: ['--command=stat', '--here'] }
-  }
-  const id = offlineCommand(line)
-  return id === undefined ? undefined : { ...line, id }
 }

@@ -19,6 +19,8 @@ export interface FoundCommand extends Resolved {
 }
 
 export const HELP_FLAGS = ['--help', '-h']
+/** With these words, -h asks for readable sizes. */
+const SIZE_WORDS = ['df', 'du']
 const MAX_NAME_WORDS = 3
 /** Before the command, its flags are not known yet. These and the negated flags are assumed to take no value. */
 const SWITCHES: ReadonlySet<string> = new Set([
@@ -52,8 +54,9 @@ export const commandName = (id: string): string => id.replaceAll(':', ' ')
 
 export function findCommand(ids: readonly string[], argv: readonly string[]): FoundCommand {
   const beforeDoubleDash = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
-  const isHelp = beforeDoubleDash.some((word) => HELP_FLAGS.includes(word))
   const positions = wordPositions(beforeDoubleDash)
+  const helpFlags = SIZE_WORDS.includes(argv[positions[0] ?? -1] ?? '') ? ['--help'] : HELP_FLAGS
+  const isHelp = beforeDoubleDash.some((word) => helpFlags.includes(word))
 
   // The longest name wins.
   for (let count = Math.min(positions.length, MAX_NAME_WORDS); count > 0; count--) {
