@@ -3,8 +3,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { queryAdmin } from '../../../src/net/admin/admin-server.ts'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { fourLetterText, mntrOfSrvr } from '../../../src/net/admin/four-letter-format.ts'
+import { READING_COMMANDS } from '../../../src/net/admin/reading-commands.ts'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkopsProcess } from '../../helpers/cli/run.ts'
+import { probeAnswers } from '../../helpers/commands/probe-scripts.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { testWith } from '../../helpers/programs/required.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const HOST = '127.0.0.1'
@@ -12,7 +16,9 @@ const OPTIONS = { timeoutMs: 30_000 }
 let ensemble: Awaited<ReturnType<typeof startEnsemble>>
 
 beforeAll(async () => {
-  const properties = { '4lw.commands.whitelist': 'srvr,stat,mntr,conf,cons,dirs,envi,gtmk,wchc,wchp,wchs' }
+  const properties = {
+    '4lw.commands.whitelist': 'srvr,stat,mntr,conf,cons,dirs,envi,gtmk,wchc,wchp,wchs,ruok,isro,dump,hash',
+  }
   ensemble = await startEnsemble({ members: 3, adminServer: true, properties })
 })
 afterAll(() => ensemble?.down())
@@ -41,6 +47,18 @@ test('each member answers for itself, in its own format', async () => {
     ...[1, 2, 3].map((id) => expect.stringMatching(`^server.${id} .*version ${version}`)),
     '',
   ])
+})
+
+test.runIf(FULL).each(READING_COMMANDS)('%s prints what the server sends', async (word) => {
+  // Sessions expire, and each side sees its own connections.
+  const linesOf = (text: string) =>
+    new Set(
+      shapeOf(text)
+        .replace(/^ \/127.*\n/gm, '')
+        .split('\n'),
+    )
+  const { exitCode, stdout } = await ask(word, 2)
+  expect([exitCode, linesOf(stdout)]).toEqual([0, linesOf(await original(word, 2))])
 })
 
 test('answers of the AdminServer and of srvr are converted to the format of the word', async () => {
@@ -80,12 +98,23 @@ test('config get reads zoo.cfg where it can, and never prints a blank', async ()
   expect(await ask('config get snapCount', 2)).toMatchObject({ exitCode: 1, stdout: '' })
 })
 
-test('ruok depends only on the server that is asked', async () => {
+/** Returns the answers of the probe scripts, which must be the same with nc and with zkops. */
+async function probe(id: number) {
+  const answers = await probeAnswers('nc', portsOf(id).client)
+  expect(await probeAnswers('zkops', portsOf(id).client)).toEqual(answers)
+  return answers
+}
+
+testWith('nc')('probe scripts give the same answers as with nc, whatever the other members do', async () => {
   await ensemble.stop(1)
-  expect(await ask('ruok', 2)).toMatchObject({ exitCode: 0, stdout: 'imok' })
+  const modes = () => Promise.all([2, 3].map(async (id) => /^Mode: (.*)/m.exec(await original('srvr', id))?.[1]))
+  await expect.poll(async () => (await modes()).sort(), { timeout: 60_000 }).toEqual(['follower', 'leader'])
+  expect(await probe(2)).toMatchObject({ liveness: '0', readiness: '0', item: expect.stringMatching(/^0 \w+er$/) })
+  expect(await probe(1)).toMatchObject({ liveness: '1', readiness: '1', nagios: '2 CRITICAL', collector: '0' })
   expect(await ask('ruok', 1)).toMatchObject({ exitCode: 4, stdout: '' })
   await ensemble.stop(3)
   await expect.poll(() => original('srvr', 2), { timeout: 60_000 }).toContain('not currently serving')
   expect(await ask('ruok', 2)).toMatchObject({ exitCode: 0, stdout: 'imok' })
+  expect(await probe(2)).toMatchObject({ liveness: '0', readiness: '1', nagios: '2 CRITICAL', item: '0' })
   expect(await ask('srvr', 2)).toMatchObject({ exitCode: 1, stdout: await original('srvr', 2) })
 })

@@ -409,6 +409,7 @@ test('metrics come from the AdminServer, or else from srvr', async () => {
     /^METRIC.*\nzk_znode_count +\d+\n.*only the metrics of srvr/,
   )
   expect(await type(`zkops metrics state version ${tls}`)).toMatch(/^zk_version +3\..*^zk_server_state +standalone$/ms)
+  expect(await type('zkops ruok 2>/dev/null')).toBe('imok')
   expect(await type('zkops 4lw srvr')).toMatch(/^Zookeeper version/)
   expect(await type('zkops envi', 1)).toMatch(/Add\s+mntr,conf,envi\s+to\s+the\s+commands/)
   await type('zkops 4lw srst', 2)
