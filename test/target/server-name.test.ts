@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { allMemberIds } from '../../src/operations/member/purge.ts'
 import { serverIdOf } from '../../src/target/server-name.ts'
 
 const server = (id, host, client = 2181) => ({ id, host, clientHost: host, ports: { client, secure: null } })
@@ -24,3 +25,10 @@ test.each([
   ['zk', 'expected an id or a known host'],
   ['zk3.west.example', 'expected an id or a known host'],
 ])('%s is refused', (name, message) => expect(() => serverIdOf(name, SERVERS)).toThrow(message))
+
+test('a purge of all members needs a way to each host', () => {
+  const servers = SERVERS.map((known) => ({ ...known, exec: 'ssh {host}' }))
+  expect(allMemberIds({ servers })).toEqual([1, 2, 3, 4, 5])
+  expect(() => allMemberIds({ servers: servers.with(1, { ...servers[1], exec: null }) })).toThrow('no access')
+  expect(() => allMemberIds({ servers: [] })).toThrow('no access')
+})

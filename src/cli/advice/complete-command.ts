@@ -59,7 +59,8 @@ function withTarget(command: PrintedCommand, invocation: Invocation, aboutMember
   const flags = flagsThatReach(member, invocation)
   if (flags === undefined) return command.args
   const isChoice = selection.servers.length > 1 && takesOneMember(command.syntax)
-  const addsMember = (member !== undefined || isChoice) && !hasFlag(command.args, 'member')
+  const selectsMembers = hasFlag(command.args, 'member') || hasFlag(command.args, 'all')
+  const addsMember = (member !== undefined || isChoice) && !selectsMembers
   const memberArguments = addsMember ? [flagArgument('member', `${member ?? 'ID'}`)] : []
   return inserted(command, [...targetArguments(flags, command), ...memberArguments])
 }
