@@ -24,7 +24,7 @@ describeOnHosts('diagnose --collect', () => {
       exitCode,
       JSON.parse(stdout, (key, value) => {
         if (/^(next|nextHost|command|manual)$/.test(key)) return undefined
-        return key === 'remedy' ? value.replace(/"| --keep 3| --ensemble prod --member \d+/g, '') : value
+        return key === 'remedy' ? value.replace(/ --ensemble prod| --member \w+/g, '') : value
       }),
     ]
     expect(withoutCommands(collected)).toEqual(withoutCommands(saved))
