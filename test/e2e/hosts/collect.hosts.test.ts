@@ -37,7 +37,7 @@ describeOnHosts('diagnose --collect', () => {
     const logins = (): Promise<string> => host.must('grep -c Accepted /var/log/sshd.log || true')
     const before = await logins()
     expect((await ensemble.zkops('diagnose --ensemble prod')).stdout).toContain(
-      'zkops diagnose --ensemble prod --collect',
+      'zkops diagnose --collect --ensemble prod',
     )
     expect(await logins()).toBe(before)
 
