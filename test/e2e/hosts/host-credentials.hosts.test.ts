@@ -16,7 +16,7 @@ const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
 
 const javaEnv = (host: Host, flags: readonly string[]): Promise<void> =>
   host.write('/etc/zookeeper/java.env', `export CLIENT_JVMFLAGS="${flags.map((flag) => `-D${flag}`).join(' ')}"\n`)
-const lastCommand = (output: string): string => [...output.matchAll(/run: (.*)$/gm)].at(-1)![1]!
+const lastCommand = (output: string): string => [...output.matchAll(/run: (.*)$/gim)].at(-1)![1]!
 
 async function expectNoSecrets(operator: Host): Promise<void> {
   const { stdout } = await operator.run(`grep -rlsa -e ${SECRET} ~admin /tmp`)
