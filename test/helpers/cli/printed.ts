@@ -155,7 +155,8 @@ function flagName({ flags }: Syntax, typed: string): string {
 function targetErrors({ syntax, flags, operands }: Parsed, run: Parsed): string[] {
   const readsPaths = !LIVE_COMMAND.test(syntax.id) && !flags.has('member') && operands.length > 0
   const namesOtherInput = ['config', 'local', 'server', 'help'].some((name) => flags.has(name))
-  if (NEEDS_NO_TARGET.test(syntax.id) || readsPaths || namesOtherInput) return []
+  const namesNewInventory = run.syntax.id === 'config:generate' && flags.has('inventory')
+  if (NEEDS_NO_TARGET.test(syntax.id) || readsPaths || namesOtherInput || namesNewInventory) return []
 
   const address = run.flags.get('connect') ?? ''
   // A client port does not lead to the files, so such a command is one for the member's own host.
