@@ -55,5 +55,5 @@ export function rangesHint({ ranges }: History): string {
   if (ranges.length === 0) return "No point is restorable. Back up a member's data directory."
   const latestRanges = ranges.slice(-MAX_HINTED_RANGES).map(spanText).join(', ')
   const more = ranges.length > MAX_HINTED_RANGES ? ', or one that "zkops backup ls" lists' : ''
-  return `Choose a restorable zxid, for example with "zkops backup restore --at": ${latestRanges}${more}.`
+  return `Choose a restorable zxid, for example with "zkops backup restore --at ZXID": ${latestRanges}${more}.`
 }

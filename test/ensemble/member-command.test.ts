@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
+import { completeResult } from '../../src/cli/advice/complete.ts'
 import { memberCommand } from '../../src/ensemble/member-command.ts'
 import { purgeRemedy } from '../../src/operations/health/host-remedies.ts'
 import { bundle } from '../helpers/builders/bundle.ts'
+import { RUNS } from '../helpers/cli/invocation.ts'
 import { diagnoseFiles, recording } from '../helpers/fixtures/server-logs.ts'
 
 const servers = [1, 2, 3].map((id) => ({ id, exec: id === 3 ? null : 'ssh {host}' }))
@@ -32,9 +34,11 @@ test.each(['/logs/zk.log', 'docker logs', 'kubectl logs'])(
     const logs = [{ file: 'server-2/logs/zk.log', source, timeZone: 'UTC', truncated: false, older: false }]
     const files = bundle({ member: { logs, answered: false }, files: { 'server-2/logs/zk.log': failed } })
     const { findings } = await diagnoseFiles(files, { collected: { servers } })
-    const { next, nextHost, remedy } = findings.find(({ code }) => code === 'data.epoch-unreadable')!
+    const { next, nextHost, remedy } = completeResult(findings, RUNS.inventory).find(
+      ({ code }) => code === 'data.epoch-unreadable',
+    )!
     const hold = source === 'kubectl logs' ? ' --hold' : ''
-    expect([next, nextHost]).toEqual([`zkops data repair --member 2${hold}`, undefined])
-    expect(remedy).toContain('"zkops epoch repair --member 2"')
+    expect([next, nextHost]).toEqual([`zkops data repair --ensemble prod --member 2${hold}`, undefined])
+    expect(remedy).toContain('zkops epoch repair --ensemble prod --member 2 ')
   },
 )

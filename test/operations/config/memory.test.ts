@@ -22,9 +22,10 @@ function generated(profile: typeof SMALL, ramMib: number, hosts = 'abc', dataByt
   const size = (flag: string) => Number.parseInt(made[0]!.values.find(({ key }) => key === flag)?.value ?? '0', 10)
   const manifest = (extra: 'kubernetes' | 'compose', name: string) =>
     parse(
-      extraFiles([extra], { ...inputs, name: 'zk', paths: PLACES, generated: made, before: () => undefined }).find(
-        (one) => one.name.endsWith(name),
-      )!.text,
+      extraFiles(
+        { extras: [extra] },
+        { ...inputs, name: 'zk', paths: PLACES, generated: made, before: () => undefined },
+      ).find((one) => one.name.endsWith(name))!.text,
     )
   return { heap: size('-Xmx'), start: size('-Xms'), direct: size('-XX:MaxDirectMemorySize='), manifest }
 }
