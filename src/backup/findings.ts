@@ -37,7 +37,7 @@ export const BACKUP_FINDINGS = {
     cause: 'A clone of the data and its original, or a member that missed a rollback, use the same repository.',
     evidence: 'The timelines, and the members that have reached the end of each.',
     remedy:
-      'Stop the backups of the unwanted copy if they still run, then pass its timeline to "zkops backup expire --retire-timeline". Until then, restores need --timeline, and these timelines do not expire.',
+      'Stop the backups of the unwanted copy if they still run, then pass its timeline to "zkops backup expire --retire-timeline ID". Until then, restores need --timeline, and these timelines do not expire.',
     source,
   },
   'backup.mixed-branches': {

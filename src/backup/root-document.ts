@@ -99,7 +99,7 @@ async function inferLostRoot(
     'refused.encryption',
     `${store.location} is encrypted, and its ${ROOT_KEY} with the recipients is missing`,
     {
-      hint: 'Pass the original recipients to "zkops backup create --recipient" once, to rebuild the file.',
+      hint: 'Pass the original recipients to "zkops backup create --recipient KEY" once, to rebuild the file.',
     },
   )
 }

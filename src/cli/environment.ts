@@ -1,4 +1,4 @@
-/** An environment variable. With `flags`, only commands that have one of those flags read it; otherwise all do. */
+/** An environment variable. The help of a command lists it if the command has one of its `flags`. */
 interface Variable {
   readonly name: string
   readonly description: string
@@ -42,7 +42,6 @@ export const ENVIRONMENT: readonly Variable[] = [
   {
     name: 'KRB5_CONFIG, KRB5CCNAME',
     description: 'Kerberos configuration file and ticket cache for --jaas',
-    flags: ['jaas'],
   },
   {
     name: 'ZKOPS_MAINTENANCE_DIR',

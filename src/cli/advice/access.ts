@@ -21,7 +21,7 @@ const PERMISSION_CODES = [
   'refused.superuser-unknown',
 ]
 const APPLYING_FLAGS = ['--execute', '--yes', '-y']
-const ASKS_FOR_ACCESS = new RegExp(`(${GET_HOSTS}|${GET_ROOT})(\\.?$)?`, 'gi')
+const ASKS_FOR_ACCESS = new RegExp(`(${GET_HOSTS}|${GET_ROOT})(\\.$)?`, 'gi')
 const INVENTORY_NAME = /(?<=[Ii]n |of |from |to |[Uu]pdate )zkops\.yaml/
 
 /** Replaces the general requests for access with the way that works for this run. */

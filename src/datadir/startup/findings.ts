@@ -156,14 +156,14 @@ export const DATA_FINDINGS = {
     evidence: "The peer's directory and the zxid ranges that it has.",
     remedy:
       'Pass a --peer that has all of the transactions. zkops log patch copies what a peer has and reports what is still missing.',
-    source: 'zkops data doctor --peer',
+    source: 'zkops data doctor --peer DIR',
   },
   'data.peer-without-logs': {
     summary: 'A directory passed with --peer has no transaction logs.',
     cause: 'The member was wiped, or has a separate dataLogDir.',
     evidence: 'The directory that was checked.',
     remedy: "Pass that member's zoo.cfg or its transaction log directory.",
-    source: 'zkops data doctor --peer',
+    source: 'zkops data doctor --peer DIR',
   },
   'data.repeated': {
     summary: 'Transactions are replayed again after later ones.',

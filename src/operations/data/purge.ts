@@ -31,6 +31,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { emptyPlan, makePlan, type Plan, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { plural } from '../../support/plural.ts'
 import { unfinishedRefusal } from './doctor/unfinished.ts'
 import {
   checkDamage,
@@ -162,6 +163,6 @@ async function planFromAnchor(
 
 function nothingToDeleteText({ keep, keepForMs }: PurgeOptions, validCount: number): string {
   return keepForMs === undefined
-    ? `nothing to delete: found ${validCount} valid snapshots, and --keep is ${keep}`
+    ? `nothing to delete: found ${plural(validCount, 'valid snapshot')}, and --keep is ${keep}`
     : 'nothing to delete: no valid snapshot is older than --keep-for'
 }

@@ -134,7 +134,7 @@ function parse(syntax: Syntax, words: readonly string[]): Parsed {
     const value = flag?.type === 'option' ? (attached ?? queue.shift()) : ''
     if (flag === undefined && name !== 'help') errors.push(`has the unknown flag ${typed}`)
     else if (value === undefined) errors.push(`has no value for ${typed}`)
-    else if (flag?.options?.includes(value) === false && !PLACEHOLDER.test(value)) errors.push(`has a wrong ${typed}`)
+    else if (!value.split(',').every((item) => isAllowed(item, flag))) errors.push(`has a wrong ${typed}`)
     while (flag?.multiple && /^[^-]/.test(queue[0] ?? '')) queue.shift()
     flags.set(name, value ?? '')
   }
@@ -145,6 +145,9 @@ function parse(syntax: Syntax, words: readonly string[]): Parsed {
   }
   return { syntax, flags, operands, errors }
 }
+
+const isAllowed = (value: string, flag: FlagSyntax | undefined): boolean =>
+  flag?.options?.includes(value) !== false || PLACEHOLDER.test(value)
 
 function flagName({ flags }: Syntax, typed: string): string {
   const spellings = (name: string): string[] => [name, ...(flags[name]!.aliases ?? [])].map((long) => `--${long}`)

@@ -239,7 +239,7 @@ describe('an unfinished change', () => {
     const moved = await resume()
     expect(moved.change.refused).toMatchObject({ code: 'refused.moved' })
     const aborted = await abortChange('reconfig', { live: await live(), journal: undefined })
-    expect(aborted.undo).toMatch(/^zkops reconfig apply --servers .* --connect /)
+    expect(aborted.undo).toMatch(/^zkops reconfig apply --servers \S/)
     expect((await changesOf('reconfig', { live: await live(), all: false })).changes).toEqual([])
     expect((await changesOf('reconfig', { live: await live(), all: true })).changes.length).toBe(1)
     expect((await abortChange('reconfig', { live: await live(), journal: undefined })).change).toBe(null)

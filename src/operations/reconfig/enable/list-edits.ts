@@ -63,7 +63,7 @@ function planWildcardEdits(
     wildcardEntries(resolvedList).length === 0 && !file?.has(DYNAMIC_FILE) && membersWithList.every(keepsListPrivate)
   if (wildcards.length > 0 && !canReplaceWildcards) {
     const { key, value } = wildcards[0]!.setting
-    const why = `${member.name} has ${key}=${value}, and with reconfigEnabled it would send that wildcard host to all members. Replace it with the real host, set quorumListenOnAllIPs=true and run zkops roll restart first`
+    const why = `${member.name} has ${key}=${value}, and with reconfigEnabled it would send that wildcard host to all members. Replace it with the real host, set quorumListenOnAllIPs=true and run "zkops roll restart" first`
     return { refused: refusal('wildcard-host', why, { server: member.id }) }
   }
   for (const other of membersWithList) {

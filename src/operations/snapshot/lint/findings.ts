@@ -42,7 +42,7 @@ export const TREE_LINT_FINDINGS = {
     cause: 'The subtree has more znodes or bytes than the quota allows. Servers only log violations of soft limits.',
     evidence: 'The limit, and the usage counted in the tree.',
     remedy:
-      'Find what grew (zkops snapshot dump --path), then delete it or raise the quota. Servers with enforceQuota reject writes above a hard limit.',
+      'Find what grew (zkops snapshot dump --path PATH), then delete it or raise the quota. Servers with enforceQuota reject writes above a hard limit.',
     source: 'DataTree.updateQuotaStat, ZooKeeperServer.checkQuota',
   },
   'tree.quota-without-node': {
