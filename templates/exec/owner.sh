@@ -42,7 +42,9 @@ enter() {
     fi
   done
   [ ! -h "./${path%%/*}" ] || controller=./${path%%/*}
-  holder=$(holder_of "$controller") path=./$path
+  holder=$(holder_of .) path=./$path
+  # Another user can swap a link in its directory for an entry of root, so a link's owner counts only in root's directories.
+  case $holder:$controller in "0 "*:./*) holder=$(holder_of "$controller") ;; esac
 }
 # Enters the directory $1 of the working directory, unless it is a link.
 descend() {

@@ -102,6 +102,15 @@ describe.runIf(IS_ROOT && shouldTestWith('busybox'))('root', () => {
     expect(run('may_write $T/zk/java.env').status).toBe(0)
   })
 
+  test('does not act as root if a link is swapped for a directory of root while it is examined', () => {
+    const { sh, run, canary } = host('usual', 'mkdir zk/y; link canary zk/x')
+    // The mock of stat swaps the two entries around every call that reads the owner and the mode.
+    const swap = 'mv $T/zk/x $T/zk/z; mv $T/zk/y $T/zk/x; mv $T/zk/z $T/zk/y'
+    const stat = `stat() { case $2 in *%A) ${swap}; command stat "$@"; ${swap} ;; *) command stat "$@" ;; esac; }`
+    expect(run(`${stat}; echo new | write_file $T/zk/x/file`).status).not.toBe(0)
+    expect(sh(LIST_CANARY)).toBe(canary)
+  })
+
   test('is not misled by a directory and a link that keep changing places', { tags: ['slow'] }, () => {
     const { directory, sh, run, canary } = host('usual', 'mkdir zk/x; link canary zk/y')
     const swap =

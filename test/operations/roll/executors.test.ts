@@ -83,7 +83,7 @@ test.runIf(shouldTestWith('sshd') && canSudo('nobody'))(
       (await hosts.plan(setting('snapCount=6000'), { exec: `${sshd.ssh} {host} sudo -n ${sudo}` }, { servers: [1] }))
         .refused?.why
     expect(await why('sh -c')).toContain('does not preserve the quoting')
-    expect(await why('-u nobody sh -c {command}')).toMatch(/permission denied.*sudo -n sh -c \{command\}/)
+    expect(await why('-u nobody sh -c {command}')).toMatch(/permission denied\. Give zkops the rights of root/)
     expect(await why('sh -c {command}')).toBeUndefined()
     chmodSync(hosts.dir, 0o755)
     expect(await why('-u nobody sh -c {command}')).toContain('not writable')
