@@ -10,10 +10,10 @@ const fail = (what) => {
 for (const name of ['spawn', 'exec', 'execSync', 'execFile', 'execFileSync', 'fork']) {
   childProcess[name] = () => fail(`child_process.${name}`)
 }
-// The only exception is the script that lists this host's installations, because only systemctl can describe a unit.
+// The only exceptions are the scripts that list this host's installations and mounts, because only systemctl can describe a unit.
 const { spawnSync } = childProcess
 childProcess.spawnSync = (program, args, options) =>
-  program === '/bin/sh' && args[1].includes('list_servers() {')
+  program === '/bin/sh' && /(list_servers|unmounted_above)\(\) [{(]/.test(args[1])
     ? spawnSync(program, args, options)
     : fail('child_process.spawnSync')
 net.Socket.prototype.connect = () => fail('socket')
