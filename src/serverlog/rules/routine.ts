@@ -93,7 +93,7 @@ const ROUTINES: readonly Routine[] = [
     /Exception while sending packets in LearnerHandler|Exception while (?:shutting down acceptor|accepting follower)/,
     [
       /Exception when (?:following|observing) the leader/,
-      or(DISCONNECT, /ConnectException|changes proposed in reconfig|learned about role change/),
+      or(DISCONNECT, /ConnectException|NoRouteToHost|changes proposed in reconfig|learned about role change/),
     ],
     /Closing connection to leader, exception during packet send/,
     [/Unexpected exception, tries=/, or(DISCONNECT, /ConnectException/)],

@@ -45,7 +45,7 @@ test('a hint for a repository path names a path that works', async () => {
 
 test('the hint for a damaged object names the command that has --at', async () => {
   flipByte(objectFiles(repo, /^timelines\/1\/logs/)[0]!)
-  expect((await json('log', 'verify', `${repo}@timeline-1`)).error.hint).toContain('"zkops backup restore --at"')
+  expect((await json('log', 'verify', `${repo}@timeline-1`)).error.hint).toContain('"zkops backup restore --at ZXID"')
 })
 
 test('a time around a rollback names both timelines', async () => {

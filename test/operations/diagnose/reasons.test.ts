@@ -100,6 +100,7 @@ test.each([
 test.each([
   'Unhandled scenario for peer sid: 3 fall back to use snapshot',
   'Exception when following the leader\njava.lang.Exception: changes proposed in reconfig',
+  'Exception when following the leader\njava.net.NoRouteToHostException: No route to host',
 ])('%j is routine', async (message) => {
   expect((await diagnose(follows(0) + record(9, 1, 'ERROR', message))).findings).toEqual([])
 })
