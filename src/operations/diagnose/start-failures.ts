@@ -63,11 +63,14 @@ function endOfFailure(failure: MemberEvent): Recovery | undefined {
 }
 
 function incidentProblem(name: string, events: readonly MemberEvent[]): Problem {
-  const shown = events.at(-1)!
+  const latest = events.at(-1)!
+  // The console output has the reason but no dates. Each start overwrites it, so it is that of the latest failure.
+  const consoleOutput = events.findLast((event) => Number.isNaN(event.time) && !lacksReason(event))
+  const shown = lacksReason(latest) ? (consoleOutput ?? latest) : latest
   const code = failureCode(shown)
   // The start script reports the same failure once more, without its reason.
-  const laterStates = statesAfter(shown).filter((state) => !lacksReason(state))
-  const recovery = endOfFailure(shown)
+  const laterStates = statesAfter(latest).filter((state) => !lacksReason(state))
+  const recovery = endOfFailure(latest)
   const hasLaterFailure = laterStates.some(({ kind }) => kind === 'start-failed')
 
   const advicePhrase = adviceText(shown)

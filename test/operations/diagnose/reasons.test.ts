@@ -138,3 +138,24 @@ test('a leader of 3.10 names the follower that it drops, also without its earlie
   const { findings } = await diagnose(since(leader, 'Unexpected exception in LearnerHandler'))
   expect(findings[0]!.message).toContain(`server ${/GOODBYE sid:(\d)/.exec(leader)![1]} did not answer`)
 })
+
+test('the console output gives the reason for a failed start that the journal reports without one', async () => {
+  const journal = (second: number, line: string) =>
+    `2027-01-04T03:11:${second}.000000+0000 zk1 zkServer.sh[9]: ${line}\n`
+  const logs = ['journal.log', 'zookeeper.out'].map((name) => ({
+    file: `server-2/logs/${name}`,
+    source: name,
+    timeZone: 'UTC',
+    truncated: false,
+    older: false,
+  }))
+  const files = {
+    'server-2/logs/journal.log': [43, 49].map((at) => journal(at, 'Starting zookeeper ... FAILED TO START')).join(''),
+    'server-2/logs/zookeeper.out':
+      "Unrecognized VM option 'NoSuchOption'\nError: Could not create the Java Virtual Machine.\n",
+  }
+  const { findings } = await diagnoseFiles(bundle({ member: { logs, answered: false }, files }))
+  expect(findings.filter(({ code }) => code === 'diagnose.start-failed')).toMatchObject([
+    { variant: 'jvm-options', severity: 'error' },
+  ])
+})
