@@ -34,7 +34,7 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
 
   async run(): Promise<ZnodeChangeResult | ChangeList> {
     const { args, flags } = await this.parse(ZnodeUndo)
-    const printNote = (text: string) => this.note(printable(text))
+    const printNote = (text: string) => this.note(printable(this.advice(text)))
     const options = { ...this.changeOptions(flags), id: args.id, parents: flags.parents, notify: printNote }
     return withConnection(await this.target(flags), liveContext(this.signal), async (connection) => {
       if (!flags.list) return this.applyPrepared(await planUndo(connection, options), flags)
