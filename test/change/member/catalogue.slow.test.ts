@@ -11,7 +11,7 @@ import { shouldTestWith } from '../../helpers/programs/required.ts'
 import { SEED } from '../../helpers/runner/sample.ts'
 
 /** Seed 7037 has a version-2 inside version-2. */
-const SEEDS = [...new Set([7037, ...Array.from({ length: FULL ? 100 : 1 }, (_, i) => 1000 * SEED + i)])]
+const SEEDS = [...new Set([7037, ...Array.from({ length: FULL ? 100 : 0 }, (_, i) => 1000 * SEED + i)])]
 
 test.each(SEEDS)(
   'seed %i: a repair through exec equals the local one, and either side undoes it',

@@ -75,7 +75,7 @@ async function applyRemedies(options: RepairOptions): Promise<readonly string[] 
   return steps
 }
 
-test.each(FULL ? SERVERS : ['3.5.10', '3.9.5'])('random damage: %s', { timeout: 3_600_000 }, async (server) => {
+test.each(FULL ? SERVERS : ['3.9.5'])('random damage: %s', { timeout: 3_600_000 }, async (server) => {
   const sources = fixtureSources(server)
   const failures = []
   for (const seed of seedsOf(server)) {
