@@ -21,6 +21,8 @@ const ADVICE_FIELDS: ReadonlySet<string> = new Set([
   'undo',
 ])
 
+const CHANGE_FINDING = /^(roll|reconfig)\./
+
 /** These commands take only paths, so they work only on the member's own host. */
 const LOG_REWRITE = /zkops log (salvage|patch|chop)/
 const REPAIR_FROM_HERE = 'To repair the logs from this machine, run: zkops data repair'
@@ -65,9 +67,13 @@ export function completeResult<T>(result: T, invocation: Invocation): T {
   return hasNothingToAdd(invocation) ? result : (complete(result, false, undefined) as T)
 }
 
-/** The `why` of a refusal is advice, but that of a maintenance window is the user's text. */
-const isAdviceField = (name: string, fields: Fields): boolean =>
-  ADVICE_FIELDS.has(name) || (name === 'why' && 'code' in fields)
+function isAdviceField(name: string, { code }: Fields): boolean {
+  // The `why` of a refusal is advice, but that of a maintenance window is the user's text.
+  if (name === 'why') return code !== undefined
+  // The warning for an accepted fault repeats the text of its refusal.
+  if (name === 'message') return typeof code === 'string' && CHANGE_FINDING.test(code)
+  return ADVICE_FIELDS.has(name)
+}
 
 const isPlainObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype

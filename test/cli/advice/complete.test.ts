@@ -50,6 +50,15 @@ test.each([
   expect(completeText('zkops roll resume', { ...RUNS.inventory, selection })).toBe(expected)
 })
 
+test('the warning for an accepted fault is completed, but a message that may quote a log is not', () => {
+  const message = 'Run "zkops ensemble divergence"'
+  const findings = ['reconfig.accepted', 'diagnose.unknown-error'].map((code) => ({ code, message }))
+  expect(completeResult(findings, RUNS.inventory).map((finding) => finding.message)).toEqual([
+    'Run "zkops ensemble divergence --ensemble prod"',
+    message,
+  ])
+})
+
 test('the text of users is never changed', () => {
   const text = 'run: zkops roll restart'
   const result = { data: text, path: text, window: { why: text }, children: [text] }

@@ -39,7 +39,8 @@ describeInFull('without an inventory', () => {
     await ensemble.serving(2, 3)
     await member.must(': >/var/lib/zookeeper/version-2/currentEpoch')
     for (const line of [`zkops data doctor ${SSH}`, 'sudo zkops data doctor', 'sudo zkops doctor']) {
-      const [repair] = /(?<=^ *|: |\d\. )(sudo )?zkops (data|epoch) repair.*$/m.exec(await output(line))!
+      const advice = await output(line)
+      const [repair] = /(?<=^ *|: |\d\. )(sudo (env \S+ )?)?zkops data repair.*$/m.exec(advice) ?? expect.fail(advice)
       expect.soft(repair.startsWith('sudo '), repair).toBe(line.startsWith('sudo '))
       expect(await output(`${repair} --dry-run`)).toContain('Plan: ')
     }

@@ -161,6 +161,9 @@ function targetErrors({ syntax, flags, operands }: Parsed, run: Parsed): string[
   const namesNewInventory = run.syntax.id === 'config:generate' && flags.has('inventory')
   if (NEEDS_NO_TARGET.test(syntax.id) || readsPaths || namesOtherInput || namesNewInventory) return []
 
+  // In `init`, these flags name what is saved.
+  if (run.syntax.id === 'config:inventory:init' && TARGET_FLAGS.some((name) => flags.has(name))) return []
+
   const address = run.flags.get('connect') ?? ''
   // A client port does not lead to the files, so such a command is one for the member's own host.
   if (FILE_COMMAND.test(syntax.id) && address !== '' && !HOST_ADDRESS.test(address)) return []
