@@ -229,7 +229,7 @@ describeOnHosts('diagnose --collect', () => {
   })
 
   test.each([
-    ['--collect', { exec: undefined }, 2, 'that sets exec'],
+    ['--collect', { exec: undefined }, 2, 'Set "exec: ssh'],
     ['--collect --save bundle.zip', {}, 2, 'ends in .tar.gz'],
     ['--ensemble prod --since 1h', {}, 2, '--collect'],
     ['--collect --save /home/admin/taken.tar.gz', {}, 5, 'already exists'],
