@@ -60,9 +60,9 @@ async function killedAfter(done: number, { connect }: TestEnsemble, args: readon
   expect(await ended).toBe('SIGKILL')
 }
 
-const VERSIONS = FULL ? ['3.5.10', '3.9.7'] : ['3.9']
+const full = test.skipIf(!FULL)
 
-test.each(VERSIONS)('%s: enables TLS and loses no write when killed halfway', async (zookeeper) => {
+full.each(['3.5.10', '3.9.7'])('%s: enables TLS and loses no write when killed halfway', async (zookeeper) => {
   await using ensemble = await startEnsemble({ members: 3, zookeeper })
   const unnamed = await roll(ensemble, ['tls', '--execute'])
   expect([unnamed.exitCode, unnamed.result.refused?.code], unnamed.text).toEqual([5, 'refused.stores'])
@@ -83,12 +83,10 @@ test.each(VERSIONS)('%s: enables TLS and loses no write when killed halfway', as
     'members speak TLS with each other, and refuse plain',
   )
   expect((await roll(ensemble, ['tls', '--execute'])).result.outcome).toBe('nothing')
-  if (FULL) expectDone(await roll(ensemble, ['tls', '--off', ...QUICK]))
+  expectDone(await roll(ensemble, ['tls', '--off', ...QUICK]))
   expect(await load.lost()).toBe(0)
   console.log(`${zookeeper}: ${load.acknowledged} writes, longest gap ${Math.round(load.longestGapMs)} ms`)
 })
-
-const full = test.skipIf(!FULL)
 
 full.each([
   ['true', 'true', 6],
