@@ -42,6 +42,7 @@ function namesOwnTarget({ syntax, args }: PrintedCommand): boolean {
   const { id } = syntax
   if (id === 'config:inventory:init' || args.some(({ flag }) => SELECTING_FLAGS.includes(flag))) return true
   if (id.startsWith('config:') && hasFlag(args, 'server')) return true
+  if (id === 'znode:export' && hasFlag(args, 'from')) return true
   if (LIVE_COMMAND.test(id) || hasFlag(args, 'member')) return false
 
   const slots = Object.keys(syntax.args)

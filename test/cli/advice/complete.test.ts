@@ -27,6 +27,7 @@ test.each([
   'zkops data doctor /var/lib/zookeeper',
   'zkops roll resume --inventory /other.yaml',
   'zkops roll restart -c ssh://zk9',
+  'zkops znode export /a --from /var/lib/zookeeper',
   'zkops cannot follow the server',
   "0 * * * * zkops backup create, or 'zkops health check'",
 ])('%s is left as it is', (text) => {

@@ -156,7 +156,8 @@ function flagName({ flags }: Syntax, typed: string): string {
 }
 
 function targetErrors({ syntax, flags, operands }: Parsed, run: Parsed): string[] {
-  const readsPaths = !LIVE_COMMAND.test(syntax.id) && !flags.has('member') && operands.length > 0
+  const exportsFiles = syntax.id === 'znode:export' && flags.has('from')
+  const readsPaths = exportsFiles || (!LIVE_COMMAND.test(syntax.id) && !flags.has('member') && operands.length > 0)
   const namesOtherInput = ['config', 'local', 'server', 'help'].some((name) => flags.has(name))
   const namesNewInventory = run.syntax.id === 'config:generate' && flags.has('inventory')
   if (NEEDS_NO_TARGET.test(syntax.id) || readsPaths || namesOtherInput || namesNewInventory) return []

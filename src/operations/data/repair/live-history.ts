@@ -83,7 +83,7 @@ function unrelatedHistoryObjection(
 
 function missingWritesText(server: ObservedMember, paths: readonly string[], commands: string): string {
   const next = commands === '' ? 'This member lacks them, and may have deleted them' : `To save them, run "${commands}"`
-  return `${memberName(server)} is not proven to have the writes of this member in ${znodesText(paths)}. The logs may settle this: run zkops data compare on this directory and copies of the other members' directories. ${next}`
+  return `${memberName(server)} is not proven to have the writes of this member in ${znodesText(paths)}. The logs may settle this: run "zkops data compare DIR COPY" with this directory and copies of the other members' directories. ${next}`
 }
 
 /** The znodes with writes of a member that were not found on the leader. */
