@@ -4,6 +4,7 @@ import { basename, delimiter, dirname } from 'node:path'
 import { isHostAddress } from '../../support/host-address.ts'
 import type { MemberCopy } from '../../support/member-copies.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { endOfFlags } from '../../support/words/find-command.ts'
 import type { Selection } from '../../target/selection.ts'
 
 export interface Invocation {
@@ -28,8 +29,7 @@ export interface Invocation {
 
 /** The target that the command line names, for an error that ends the run before the target is resolved. */
 export function typedSelection(argv: readonly string[]): Selection | undefined {
-  const end = argv.includes('--') ? argv.indexOf('--') : argv.length
-  const words = argv.slice(0, end).flatMap((word) => word.split(/(?<=^--[a-z]+)=/))
+  const words = argv.slice(0, endOfFlags(argv)).flatMap((word) => word.split(/(?<=^--[a-z]+)=/))
   const typed = (...names: string[]): string | undefined => words.find((_, i) => names.includes(words[i - 1] ?? ''))
   const values = {
     inventory: typed('--inventory'),

@@ -1,6 +1,7 @@
 /* The command line of a run, with other flags. Pure. */
 
 import { quoted } from '../../support/shell-words.ts'
+import { endOfFlags } from '../../support/words/find-command.ts'
 import { redactSecretArguments } from '../redact-error.ts'
 import { secretArguments } from '../secret-arguments.ts'
 import type { Invocation } from './invocation.ts'
@@ -14,7 +15,7 @@ const OTHER_LOCATION = /^(-c.|--(connect|config)=|--(local|check-files|detect)$)
 const IMPLIED_SWITCHES = ['--here', '--sudo']
 
 export function lineWith(flags: readonly string[], { command, argv, program }: Attempt): string {
-  const end = argv.includes('--') ? argv.indexOf('--') : argv.length
+  const end = endOfFlags(argv)
   const isFirst = (word: string, i: number, words: readonly string[]): boolean =>
     !IMPLIED_SWITCHES.includes(word) || words.indexOf(word) === i
   const words = [...command.split(':'), ...[...argv.slice(0, end), ...flags].filter(isFirst), ...argv.slice(end)]
@@ -24,7 +25,7 @@ export function lineWith(flags: readonly string[], { command, argv, program }: A
 
 /** The line has no sudo in front, because root has other ssh keys than the user. */
 export function lineThrough(address: string, { command, argv }: Attempt): string {
-  const end = argv.includes('--') ? argv.indexOf('--') : argv.length
+  const end = endOfFlags(argv)
   const locates = (word: string, i: number): boolean =>
     word === '--sudo' || OTHER_LOCATION.test(word) || ADDRESS_FLAG.test(word) || ADDRESS_FLAG.test(argv[i - 1] ?? '')
   const otherWords = argv.filter((word, i) => i >= end || !locates(word, i))

@@ -3,6 +3,7 @@
  * other tools are replaced, and the flags that a short form (such as `ls` for `znode ls`) implies are appended.
  */
 
+import { endOfFlags } from '../../support/words/find-command.ts'
 import { withAddressOfZnode } from './addresses.ts'
 import { type Line, withFlagArgument, withKnownArguments, withPrefixRule, withZnodeBelow } from './arguments.ts'
 import { withValue } from './placeholders.ts'
@@ -42,7 +43,7 @@ function baseOutsideShell({ tokens }: Line, isShortForm: boolean): string | unde
 
 /** Adds flags at the end, but before a `--`. */
 export function withFlags(argv: readonly string[], flags: readonly string[]): string[] {
-  return argv.toSpliced(argv.includes('--') ? argv.indexOf('--') : argv.length, 0, ...flags)
+  return argv.toSpliced(endOfFlags(argv), 0, ...flags)
 }
 
 /** Translates another tool's flag. If the command has no equivalent, it stays as typed, for the parser to report. */

@@ -52,8 +52,11 @@ export const isFlag = (word: string): boolean => /^--?[a-zA-Z]/.test(word)
 export const isTopic = (ids: readonly string[], id: string): boolean => ids.some((other) => other.startsWith(`${id}:`))
 export const commandName = (id: string): string => id.replaceAll(':', ' ')
 
+/** The position of `--`, after which every word is an operand, or else the number of words. */
+export const endOfFlags = (argv: readonly string[]): number => (argv.includes('--') ? argv.indexOf('--') : argv.length)
+
 export function findCommand(ids: readonly string[], argv: readonly string[]): FoundCommand {
-  const beforeDoubleDash = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
+  const beforeDoubleDash = argv.slice(0, endOfFlags(argv))
   const positions = wordPositions(beforeDoubleDash)
   const helpFlags = SIZE_WORDS.includes(argv[positions[0] ?? -1] ?? '') ? ['--help'] : HELP_FLAGS
   const isHelp = beforeDoubleDash.some((word) => helpFlags.includes(word))
