@@ -53,7 +53,7 @@ import { metricsFrom, mntrEntries, serverStatsMetrics, srvrFields, srvrMetrics }
 import { membershipOfConf, membershipOfVotingView, settingsOfConf } from '../../src/net/observe/membership.ts'
 import { summaryOfText, watchesOfText } from '../../src/net/observe/watches.ts'
 import { readPlan } from '../../src/operations/quorum/read-plan.ts'
-import { readSavedPlan } from '../../src/operations/reconfig/saved-plan.ts'
+import { readSavedPlan } from '../../src/operations/reconfig/plan/saved-plan.ts'
 import { isKind } from '../../src/support/errors.ts'
 import { encodeTxn } from '../helpers/builders/encode.ts'
 import { readBytes, usedBytes } from '../helpers/builders/log.ts'

@@ -3,7 +3,7 @@ import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { ABORT } from '../../cli/flags/reconfig.ts'
-import type { ReconfigJournal } from '../../operations/reconfig/plan.ts'
+import type { ReconfigJournal } from '../../operations/reconfig/plan/plan.ts'
 import { abortedText } from '../../render/reconfig/change.ts'
 
 export default class ReconfigAbort extends ZkopsCommand {
@@ -26,7 +26,7 @@ export default class ReconfigAbort extends ZkopsCommand {
       { live, journal: flags.journal },
       async (journal) => {
         if (journal.data.install === undefined) return undefined
-        const { abortJoining } = await import('../../operations/reconfig/abort-install.ts')
+        const { abortJoining } = await import('../../operations/reconfig/install/abort.ts')
         return abortJoining(journal, { live, waitMs: undefined, ...this.context }, liveContext(this.signal))
       },
     )

@@ -6,7 +6,7 @@ import { REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { readMembershipEntries } from '../../config/entries.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
-import { prepareSaved, readSavedPlan } from '../../operations/reconfig/saved-plan.ts'
+import { prepareSaved, readSavedPlan } from '../../operations/reconfig/plan/saved-plan.ts'
 
 export default class ReconfigApply extends OnlineChangeCommand {
   static override summary = 'Apply a complete membership list or a saved plan.'

@@ -4,7 +4,7 @@ import { JOURNAL } from '../../cli/flags/reconfig.ts'
 import { acceptedRisks, ROLL, ROLLBACK } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { resumedEnable } from '../../operations/reconfig/enable/kind.ts'
-import { prepareResume } from '../../operations/roll/resume.ts'
+import { prepareResume } from '../../operations/roll/resume/resume.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
 
 export default class RollResume extends OnlineChangeCommand {

@@ -3,7 +3,7 @@ import { example } from '../../cli/base-command.ts'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'
-import { type PhaseDiff, tlsKind } from '../../operations/roll/tls.ts'
+import { type PhaseDiff, tlsKind } from '../../operations/roll/tls/tls.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
 
 const STORES = { helpValue: '<file>', helpGroup: 'QUORUM TLS', exclusive: ['off'] }

@@ -3,7 +3,7 @@ import { zookeeperRelease } from '../../cli/flags/common.ts'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'
-import { upgradeKind } from '../../operations/roll/upgrade.ts'
+import { upgradeKind } from '../../operations/roll/upgrade/upgrade.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
 
 export default class RollUpgrade extends OnlineChangeCommand {

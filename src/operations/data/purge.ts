@@ -32,7 +32,7 @@ import { emptyPlan, makePlan, type Plan, refusedChange } from '../../support/cha
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
-import { unfinishedRefusal } from './doctor/unfinished.ts'
+import { unfinishedRefusal } from './doctor/checks/unfinished.ts'
 import {
   checkDamage,
   checkDirectories,

@@ -2,12 +2,12 @@
 
 import { type Finding, forbidsStop } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
-import type { ExaminedDirectory } from './directories.ts'
 import type { Draft } from './draft.ts'
+import type { ExaminedDirectory } from './inputs/directories.ts'
+import type { LiveState } from './live/present.ts'
 import type { LogFinding } from './log-findings.ts'
-import { orderDiagnosisFindings } from './order.ts'
-import type { LiveState } from './present.ts'
 import { isDataFault } from './problem.ts'
+import { orderDiagnosisFindings } from './ranking/order.ts'
 
 export interface Parts {
   readonly logs: readonly LogFinding[]

@@ -10,25 +10,25 @@ import type { Target } from '../../ensemble/inventory/target.ts'
 import { leaderlessPeriods } from '../../serverlog/leaderless.ts'
 import type { History, Member } from '../../serverlog/members.ts'
 import type { Finding } from '../../support/finding.ts'
-import { absences, withSearchedPlaces } from './absences.ts'
 import type { BundleEvidence } from './collect/evidence.ts'
 import type { CollectedMember } from './collect/result.ts'
 import { compose } from './compose.ts'
-import type { ExaminedDirectories, ExaminedDirectory } from './directories.ts'
 import { isCause, isSymptom } from './finding-roles.ts'
-import { incomplete } from './inputs.ts'
-import { checkLive, collectHint, type LiveTarget } from './live.ts'
+import type { ExaminedDirectories, ExaminedDirectory } from './inputs/directories.ts'
+import { incomplete } from './inputs/inputs.ts'
+import type { LogOptions, ReadLogs } from './inputs/server-logs.ts'
+import { readSources, type Sources } from './inputs/sources.ts'
+import { absences, withSearchedPlaces } from './live/absences.ts'
+import { checkLive, collectHint, type LiveTarget } from './live/live.ts'
+import { type LiveState, presentOf, resultOf, withLoggedConditions } from './live/present.ts'
 import { withLocalCommands } from './local-commands.ts'
 import { type LogFinding, logFindings } from './log-findings.ts'
-import type { LogOptions, ReadLogs } from './logs.ts'
-import { type LiveState, presentOf, resultOf, withLoggedConditions } from './present.ts'
 import { isDataFault, namesOf } from './problem.ts'
 import type { Evidence } from './recovery/evidence.ts'
 import { overruledMembers } from './recovery/overruled.ts'
 import { planRecovery } from './recovery/plan.ts'
 import type { DiagnosedDirectory, DiagnoseResult, DiagnosisFinding } from './result.ts'
 import { describeServers } from './servers.ts'
-import { readSources, type Sources } from './sources.ts'
 import { describeLogs } from './timeline.ts'
 
 export interface DiagnoseOptions extends LogOptions {
@@ -141,7 +141,7 @@ async function examineData(
     return { examined: [], findings: [] }
   }
 
-  const { examineDirectories } = await import('./directories.ts')
+  const { examineDirectories } = await import('./inputs/directories.ts')
   return examineDirectories(inputs, { members: serverLogs.history.members, suspects, signal, progress })
 }
 
@@ -175,7 +175,7 @@ async function writeRatesDuring(
   { signal, progress }: DiagnoseOptions,
 ): Promise<DiagnoseResult['writeRates']> {
   const start = events.find(({ time }) => !Number.isNaN(time))?.time ?? Number.NaN
-  const { writeRates } = await import('./write-rate.ts')
+  const { writeRates } = await import('./inputs/write-rate.ts')
   return writeRates(examined, start, end, { signal, progress })
 }
 

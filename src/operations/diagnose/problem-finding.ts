@@ -5,11 +5,11 @@ import { LOG_FINDINGS } from '../../formats/txnlog/findings.ts'
 import { CLIENT_LOG_FINDINGS } from '../../serverlog/client-findings.ts'
 import { SERVER_LOG_FINDINGS } from '../../serverlog/findings.ts'
 import type { FindingCatalogue } from '../../support/finding.ts'
+import { rhythmOf } from './detectors/rhythm.ts'
 import type { Draft } from './draft.ts'
 import { clientInquiry, serverInquiry } from './next.ts'
 import { lastTime, occurrences, type Problem, secondsText } from './problem.ts'
 import { isoOrNull } from './result.ts'
-import { rhythmOf } from './rhythm.ts'
 
 const CATALOGUE: FindingCatalogue = {
   ...LOG_FINDINGS,

@@ -4,7 +4,7 @@ import { SWAPS_DIRECTORIES } from '../../config/patch-releases.ts'
 import type { Fact } from '../../datadir/resolve/fact.ts'
 import { numberedName } from '../../serverlog/member-names.ts'
 import type { Member } from '../../serverlog/members.ts'
-import type { ExaminedDirectory } from './directories.ts'
+import type { ExaminedDirectory } from './inputs/directories.ts'
 import { type DiagnosedClient, type DiagnosedServer, isoOrNull } from './result.ts'
 
 const ROLE_STATE = /leading|following|observing/

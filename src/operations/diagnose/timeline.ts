@@ -1,6 +1,6 @@
 import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
 import type { MemberEvent } from '../../serverlog/members.ts'
-import type { ReadLogs } from './logs.ts'
+import type { ReadLogs } from './inputs/server-logs.ts'
 import { occurrences } from './problem.ts'
 import { type DiagnoseResult, isoOrNull, type TimelineEvent } from './result.ts'
 import { describeClient } from './servers.ts'

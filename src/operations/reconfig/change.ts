@@ -19,21 +19,21 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import type { InstallOptions } from '../install/hosts.ts'
-import { applyReconfig, type ReconfigWork } from './apply.ts'
-import { checkAuthorization } from './authorised.ts'
-import { findChartRefusal } from './chart-membership.ts'
-import type { PreCheck } from './check-result.ts'
+import { applyReconfig, type ReconfigWork } from './apply/apply.ts'
+import { planOf } from './apply/steps.ts'
+import { stopsOf } from './apply/stop-plan.ts'
 import { type CheckedPlan, firstRefusalIn, planAndCheck } from './checked-plan.ts'
-import type { InstallRecord, Joining } from './install.ts'
-import { type CommittedConfig, type EnsembleObservation, observeReconfig } from './observe.ts'
-import type { ReconfigBase } from './plan.ts'
-import type { Acceptable } from './refusals.ts'
+import { checkAuthorization } from './checks/authorised.ts'
+import { findChartRefusal } from './checks/chart-membership.ts'
+import type { PreCheck } from './checks/check-result.ts'
+import type { InstallRecord, Joining } from './install/install.ts'
+import { type CommittedConfig, type EnsembleObservation, observeReconfig } from './observe/observe.ts'
+import type { ReconfigBase } from './plan/plan.ts'
+import type { Acceptable } from './plan/refusals.ts'
+import { savePlan } from './plan/save-plan.ts'
+import type { DesiredChange } from './plan/wanted.ts'
 import { type Request, resolveRequest, unknownAddressError, unlistedId } from './requested.ts'
-import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
-import { planOf } from './steps.ts'
-import { stopsOf } from './stop-plan.ts'
-import type { DesiredChange } from './wanted.ts'
 
 export interface ReconfigOptions {
   readonly live: FoundTarget
@@ -129,7 +129,7 @@ async function missingSteps(
   const lacksReconfig = seen.overview.members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
   const addsServers = request.kind === 'add' && request.specs.length === 0 && request.servers.length > 0
   if (!addsServers || lacksReconfig) return []
-  const { missingForAddition } = await import('./missing.ts')
+  const { missingForAddition } = await import('./checks/missing.ts')
   return missingForAddition(seen, request.servers, signal)
 }
 
@@ -145,7 +145,7 @@ export async function joiningOf(
   earlier?: InstallRecord,
 ): Promise<Joining | undefined> {
   if (install === undefined) return undefined
-  const { prepareJoining } = await import('./install.ts')
+  const { prepareJoining } = await import('./install/install.ts')
   return prepareJoining(seen, wanted, { ...install, live, acceptsMixed: accept.includes('mixed'), signal }, earlier)
 }
 

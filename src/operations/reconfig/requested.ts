@@ -7,9 +7,9 @@ import type { ParsedMembership } from '../../quorum/membership.ts'
 import type { Role } from '../../quorum/quorum.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { parseServerId } from '../../support/id64.ts'
-import { linesOf } from './current-state.ts'
-import { MAX_SERVER_ID } from './refusals.ts'
-import type { DesiredChange } from './wanted.ts'
+import { linesOf } from './observe/current-state.ts'
+import { MAX_SERVER_ID } from './plan/refusals.ts'
+import type { DesiredChange } from './plan/wanted.ts'
 
 /** `servers`, `by` and `joiners` take `4`, `server.4` or a complete entry. */
 export type Request =

@@ -15,6 +15,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
+import { stopsOf, withSuccessors } from './apply/stop-plan.ts'
 import {
   changeOf,
   joiningOf,
@@ -26,11 +27,10 @@ import {
   withJoining,
 } from './change.ts'
 import { planAndCheck } from './checked-plan.ts'
-import { entriesOf, sameMembership } from './current-state.ts'
-import { observeJoiners } from './locate.ts'
-import type { EnsembleObservation } from './observe.ts'
-import type { ReconfigJournal } from './plan.ts'
-import { stopsOf, withSuccessors } from './stop-plan.ts'
+import { entriesOf, sameMembership } from './observe/current-state.ts'
+import { observeJoiners } from './observe/locate.ts'
+import type { EnsembleObservation } from './observe/observe.ts'
+import type { ReconfigJournal } from './plan/plan.ts'
 
 export interface ResumeOptions extends JournalOptions, Pick<ReconfigOptions, 'accept' | 'strict'> {
   readonly progress?: Progress

@@ -10,7 +10,7 @@ import { idOf, type MemberState, type ObservedMember, platformOf, stateOf } from
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { reconfigFinding } from './findings.ts'
-import { differencesOf, type MemberConfig, type Proposal } from './member-configs.ts'
+import { differencesOf, type MemberConfig, type Proposal } from './observe/member-configs.ts'
 
 export const shownState = (member: ObservedMember): MemberState => (isUnreached(member) ? 'unknown' : stateOf(member))
 

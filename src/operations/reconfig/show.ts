@@ -18,7 +18,7 @@ import { listGroups } from '../../net/observe/server-lists.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
-import { configOf, differencesOf, type MemberConfig, newestOf, proposalsOf } from './member-configs.ts'
+import { configOf, differencesOf, type MemberConfig, newestOf, proposalsOf } from './observe/member-configs.ts'
 import { configFindings, pendingFinding, shownState, unqueriedFindings } from './show-findings.ts'
 
 export interface ServerRow {

@@ -19,8 +19,8 @@ import type { TaskContext } from '../../support/progress.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { checkedChange } from './checked-change.ts'
 import { defaultWaitMs, envOf } from './env.ts'
-import { surveyMembers } from './member-facts.ts'
-import { pendingRollout } from './server-lists.ts'
+import { surveyMembers } from './members/member-facts.ts'
+import { pendingRollout } from './members/server-lists.ts'
 import type { RollEnv, RollKind, RollKindOf, RollOptions, Unplanned } from './work.ts'
 
 /** The default pause between two members, in multiples of syncLimit. */

@@ -11,7 +11,7 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Applied, Check, Plan, PlanBase, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, NonNegative } from '../../support/json-types.ts'
-import type { Stage } from './tls-stages.ts'
+import type { Stage } from './tls/stages.ts'
 
 export interface RollOptions {
   readonly live: FoundTarget

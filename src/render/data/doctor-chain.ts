@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path'
 import type { DoctorResult } from '../../operations/data/doctor/doctor.ts'
-import type { ChainLink } from '../../operations/data/doctor/prediction.ts'
+import type { ChainLink } from '../../operations/data/doctor/start/prediction.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { runsOf } from '../../support/group.ts'
 import { countText } from '../common/amounts.ts'

@@ -1,7 +1,7 @@
 /* The verdict of `data doctor`: whether the server starts, and with what data. */
 
 import type { DoctorResult } from '../../operations/data/doctor/doctor.ts'
-import { PORT_IN_USE } from '../../operations/data/doctor/ports.ts'
+import { PORT_IN_USE } from '../../operations/data/doctor/host/ports.ts'
 import { countText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 

@@ -1,8 +1,8 @@
 /* The sentences that summarize a diagnosis, in both the text and the HTML report. */
 
 import { listText, secondsText } from '../../operations/diagnose/problem.ts'
+import { ELECTION_MS } from '../../operations/diagnose/quorum/waits.ts'
 import type { DiagnoseResult, DiagnosisFinding, LeaderlessPeriod } from '../../operations/diagnose/result.ts'
-import { ELECTION_MS } from '../../operations/diagnose/waits.ts'
 import { clockText, countOf } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
 

@@ -1,6 +1,6 @@
 /* The text of the checks before a membership change. */
 
-import type { PreCheck } from '../../operations/reconfig/check-result.ts'
+import type { PreCheck } from '../../operations/reconfig/checks/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { groupBy } from '../../support/group.ts'
 import { precheckMessage, soleReasonOf } from '../../support/plan-phrases.ts'

@@ -1,8 +1,8 @@
 /* The changes that a roll makes to the configuration of the members. */
 
 import { nameList } from '../../ensemble/network/model.ts'
-import type { ConfigDiff } from '../../operations/roll/config-diff.ts'
-import type { PhaseDiff } from '../../operations/roll/tls.ts'
+import type { ConfigDiff } from '../../operations/roll/config/diff.ts'
+import type { PhaseDiff } from '../../operations/roll/tls/tls.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { hiddenText } from '../common/findings.ts'

@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { type FileChange, prepareSwap } from '../../../src/change/files/prepare-swap.ts'
 import { applySwap } from '../../../src/change/files/swap-files.ts'
-import { unfinishedBundles } from '../../../src/operations/data/doctor/unfinished.ts'
+import { unfinishedBundles } from '../../../src/operations/data/doctor/checks/unfinished.ts'
 import { listUndo, planUndo } from '../../../src/operations/data/repair/undo.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-undo-'))

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { rootStartRefusal } from '../../../src/change/restart/start-refusal.ts'
 import { releaseOf } from '../../../src/config/release.ts'
 import { compareLaunch, launchOf } from '../../../src/ensemble/restart/launch.ts'
-import { launchCheck } from '../../../src/operations/reconfig/joiner-checks.ts'
+import { launchCheck } from '../../../src/operations/reconfig/checks/joiner-checks.ts'
 import { append, stop, surveyedMember } from '../../helpers/builders/preflight-member.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 

@@ -4,7 +4,7 @@
  * PrepRequestProcessor.
  */
 import type { SessionOptions } from '../../../src/net/client/session.ts'
-import { entriesOf, linesOf, withEntries } from '../../../src/operations/reconfig/current-state.ts'
+import { entriesOf, linesOf, withEntries } from '../../../src/operations/reconfig/observe/current-state.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { votersOf } from '../../../src/quorum/quorum.ts'
 import { type ErrorCode, ZkopsError } from '../../../src/support/errors.ts'

@@ -4,7 +4,7 @@
  */
 import { expect } from 'vitest'
 import { type Session, withSession } from '../../../src/net/client/session.ts'
-import { entriesOf, lineOf } from '../../../src/operations/reconfig/current-state.ts'
+import { entriesOf, lineOf } from '../../../src/operations/reconfig/observe/current-state.ts'
 import { checkPlan, type QuorumPlan } from '../../../src/quorum/check-plan.ts'
 import { type ParsedMembership, parseMembership } from '../../../src/quorum/membership.ts'
 import { votersOf } from '../../../src/quorum/quorum.ts'

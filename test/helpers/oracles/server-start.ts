@@ -8,7 +8,7 @@ import { findServerPaths, type ServerPathOptions } from '../../../src/datadir/st
 import { loaderSettings } from '../../../src/datadir/startup/settings.ts'
 import type { DoctorResult } from '../../../src/operations/data/doctor/doctor.ts'
 import { withLogDir } from '../../../src/operations/data/doctor/examine.ts'
-import { messageOf, predictionOf } from '../../../src/operations/data/doctor/prediction.ts'
+import { messageOf, predictionOf } from '../../../src/operations/data/doctor/start/prediction.ts'
 import { hex64, maxOf } from '../../../src/support/bigint.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { BIN, ROOT, run } from '../cli/run.ts'

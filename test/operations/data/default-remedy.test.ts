@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { repairCommand, seedCommand } from '../../../src/operations/data/doctor/remedy.ts'
+import { repairCommand, seedCommand } from '../../../src/operations/data/doctor/remedies/remedy.ts'
 import { truncationInPlaceOf } from '../../../src/operations/data/repair/choose.ts'
 
 const [patch, resync, truncate] = ['patch', 'resync', 'truncate'].map((kind) => ({ operation: { kind } }))

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { ServerPaths } from '../../../src/datadir/startup/server-paths.ts'
-import { withPrivileges } from '../../../src/operations/data/doctor/privileges.ts'
-import { commandProposal } from '../../../src/operations/data/doctor/proposals.ts'
-import { NOTHING } from '../../../src/operations/data/doctor/remedy.ts'
+import { withPrivileges } from '../../../src/operations/data/doctor/remedies/privileges.ts'
+import { commandProposal } from '../../../src/operations/data/doctor/remedies/proposals.ts'
+import { NOTHING } from '../../../src/operations/data/doctor/remedies/remedy.ts'
 import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 test.each([

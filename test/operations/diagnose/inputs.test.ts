@@ -1,7 +1,7 @@
 import { readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { findInputs } from '../../../src/operations/diagnose/inputs.ts'
+import { findInputs } from '../../../src/operations/diagnose/inputs/inputs.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 vi.mock('node:fs', async (original) => ({ ...(await original()), readdirSync: vi.fn(() => []) }))

@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { findInputs } from '../../../src/operations/diagnose/inputs.ts'
+import { findInputs } from '../../../src/operations/diagnose/inputs/inputs.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 test('the log in a support bundle is found among more files than the limit', () => {

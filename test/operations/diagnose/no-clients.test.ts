@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { noClientsAdvice } from '../../../src/operations/diagnose/no-clients.ts'
+import { noClientsAdvice } from '../../../src/operations/diagnose/live/no-clients.ts'
 
 const IDLE = { host: 'zk1', clientPort: 2181, isIdle: true }
 

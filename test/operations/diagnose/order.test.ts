@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { orderDiagnosisFindings } from '../../../src/operations/diagnose/order.ts'
+import { orderDiagnosisFindings } from '../../../src/operations/diagnose/ranking/order.ts'
 import type { DiagnosisFinding } from '../../../src/operations/diagnose/result.ts'
 
 test('a warning not to stop a server comes first, and is not the cause of its other faults', () => {

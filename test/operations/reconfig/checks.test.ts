@@ -9,21 +9,25 @@ import type { Target } from '../../../src/ensemble/inventory/target.ts'
 import { overviewOf } from '../../../src/ensemble/overview.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
 import type { MemberResponse, ObservedMember } from '../../../src/net/observe/model.ts'
-import { addressesAfter } from '../../../src/operations/reconfig/addresses-after.ts'
+import { addressesAfter } from '../../../src/operations/reconfig/apply/addresses-after.ts'
+import { stopsOf } from '../../../src/operations/reconfig/apply/stop-plan.ts'
 import { planAndCheck } from '../../../src/operations/reconfig/checked-plan.ts'
-import { linesOf, sameMembership } from '../../../src/operations/reconfig/current-state.ts'
-import { type PlannedChange, type PreOptions, prechecks } from '../../../src/operations/reconfig/ensemble-checks.ts'
-import { joinerChecks } from '../../../src/operations/reconfig/joiner-checks.ts'
-import { addressFromEntry } from '../../../src/operations/reconfig/locate.ts'
+import {
+  type PlannedChange,
+  type PreOptions,
+  prechecks,
+} from '../../../src/operations/reconfig/checks/ensemble-checks.ts'
+import { joinerChecks } from '../../../src/operations/reconfig/checks/joiner-checks.ts'
+import { linesOf, sameMembership } from '../../../src/operations/reconfig/observe/current-state.ts'
+import { addressFromEntry } from '../../../src/operations/reconfig/observe/locate.ts'
 import type {
   Access,
   CommittedConfig,
   EnsembleObservation,
   JoinerObservation,
-} from '../../../src/operations/reconfig/observe.ts'
-import { currentStateOf } from '../../../src/operations/reconfig/planner-input.ts'
+} from '../../../src/operations/reconfig/observe/observe.ts'
+import { currentStateOf } from '../../../src/operations/reconfig/plan/planner-input.ts'
 import { type Request, resolveRequest } from '../../../src/operations/reconfig/requested.ts'
-import { stopsOf } from '../../../src/operations/reconfig/stop-plan.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { prechecksText } from '../../../src/render/reconfig/prechecks.ts'

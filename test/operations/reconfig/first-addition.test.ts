@@ -2,7 +2,7 @@ import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { judgeJobs } from '../../../src/operations/config/inventory/job-needs.ts'
-import { additionSteps } from '../../../src/operations/reconfig/addition-steps.ts'
+import { additionSteps } from '../../../src/operations/reconfig/checks/addition-steps.ts'
 import { superuserToCreate } from '../../../src/operations/reconfig/enable/login.ts'
 import { withRecordedLogin } from '../../../src/operations/reconfig/enable/superuser.ts'
 import { emptyPlan } from '../../../src/support/change.ts'

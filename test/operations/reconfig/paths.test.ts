@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { probeFrom, traceConnection } from '../../../src/ensemble/network/probe.ts'
 import { reach } from '../../../src/net/reach.ts'
-import { pathChecks } from '../../../src/operations/reconfig/paths.ts'
+import { pathChecks } from '../../../src/operations/reconfig/checks/paths.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 import { type MockNetwork, mockProbe } from '../../helpers/mocks/network.ts'

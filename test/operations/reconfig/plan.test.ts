@@ -1,8 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type CurrentState, entriesOf, type MemberObservation } from '../../../src/operations/reconfig/current-state.ts'
-import { type Acceptable, planReconfig } from '../../../src/operations/reconfig/plan.ts'
-import type { DesiredChange } from '../../../src/operations/reconfig/wanted.ts'
+import {
+  type CurrentState,
+  entriesOf,
+  type MemberObservation,
+} from '../../../src/operations/reconfig/observe/current-state.ts'
+import { type Acceptable, planReconfig } from '../../../src/operations/reconfig/plan/plan.ts'
+import type { DesiredChange } from '../../../src/operations/reconfig/plan/wanted.ts'
 import { checkPlan } from '../../../src/quorum/check-plan.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { votersOf } from '../../../src/quorum/quorum.ts'

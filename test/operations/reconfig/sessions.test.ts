@@ -2,7 +2,7 @@ import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Target } from '../../../src/ensemble/inventory/target.ts'
 import type { Session, SessionOptions } from '../../../src/net/client/session.ts'
 import type { MemberResponse, ObservedMember } from '../../../src/net/observe/model.ts'
-import { identifyMember } from '../../../src/operations/reconfig/identify.ts'
+import { identifyMember } from '../../../src/operations/reconfig/observe/identify.ts'
 import { type Sessions, sessionsFor } from '../../../src/operations/reconfig/sessions.ts'
 import { type ErrorCode, ZkopsError } from '../../../src/support/errors.ts'
 

@@ -3,7 +3,7 @@ import type { RollMember } from '../../../src/change/restart/view.ts'
 import { MEMBER_CHANGE } from '../../../src/cli/flags/member-change.ts'
 import ReconfigAdd from '../../../src/commands/reconfig/add.ts'
 import RollRestart from '../../../src/commands/roll/restart.ts'
-import { configOf } from '../../../src/operations/roll/member-config.ts'
+import { configOf } from '../../../src/operations/roll/drafts/member-config.ts'
 import { NEEDS_HOSTS } from '../../../src/support/advice.ts'
 
 test('without exec, a change of zoo.cfg asks for access to the hosts', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import type { RollView } from '../../../src/change/restart/view.ts'
 import { probeFrom, traceConnection } from '../../../src/ensemble/network/probe.ts'
-import { checkPaths, type PathJudgement, requirePaths } from '../../../src/operations/roll/paths.ts'
+import { checkPaths, type PathJudgement, requirePaths } from '../../../src/operations/roll/checks/paths.ts'
 import { surveyedMember } from '../../helpers/builders/preflight-member.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 import { type MockNetwork, mockProbe } from '../../helpers/mocks/network.ts'

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { rollPreflight } from '../../../src/operations/roll/preflight.ts'
-import { preflightNotes } from '../../../src/operations/roll/preflight-report.ts'
+import { rollPreflight } from '../../../src/operations/roll/checks/preflight.ts'
+import { preflightNotes } from '../../../src/operations/roll/checks/preflight-report.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 
 // This mock finds a fault in the disk and in the files of every member that it is asked about.

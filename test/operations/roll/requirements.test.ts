@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
 import type { Judgement } from '../../../src/ensemble/judge-route.ts'
-import { upgradeChanges } from '../../../src/operations/roll/upgrade-changes.ts'
-import { checkJava } from '../../../src/operations/roll/upgrade-java.ts'
+import { upgradeChanges } from '../../../src/operations/roll/upgrade/changes.ts'
+import { checkJava } from '../../../src/operations/roll/upgrade/java.ts'
 import { javaMajor } from '../../../src/support/java-version.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 

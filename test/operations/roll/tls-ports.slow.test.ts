@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TLSSocket } from 'node:tls'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { memberPorts } from '../../../src/operations/roll/tls-probes.ts'
+import { memberPorts } from '../../../src/operations/roll/tls/probes.ts'
 import { createCertificates } from '../../helpers/certificates/client-tls.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-tls-ports-'))

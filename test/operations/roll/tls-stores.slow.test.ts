@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { afterAll, expect, test, vi } from 'vitest'
-import { tlsKind } from '../../../src/operations/roll/tls.ts'
+import { tlsKind } from '../../../src/operations/roll/tls/tls.ts'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 import { fakeHosts } from '../../helpers/mocks/fake-hosts.ts'
 

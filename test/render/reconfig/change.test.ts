@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { notChecked, passed, warned, warningOf } from '../../../src/operations/reconfig/check-result.ts'
+import { notChecked, passed, warned, warningOf } from '../../../src/operations/reconfig/checks/check-result.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { prechecksText } from '../../../src/render/reconfig/prechecks.ts'
 import { SETUP_GAPS } from '../../../src/support/setup-gaps.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
-import { diffOf } from '../../../src/operations/roll/config-diff.ts'
+import { diffOf } from '../../../src/operations/roll/config/diff.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { configDiffsText } from '../../../src/render/roll/config-diffs.ts'
 

@@ -22,18 +22,18 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import { quoted } from '../../../support/shell-words.ts'
+import { isHarmless } from './checks/harmless.ts'
 import type { Examination } from './examine.ts'
 import { examine, remedyOf, withLogDir } from './examine.ts'
-import { isHarmless } from './harmless.ts'
-import type { AccessOptions } from './judge-access.ts'
-import { laterFaults } from './later-faults.ts'
-import { PORT_IN_USE, type PortCheck } from './ports.ts'
-import { type ChainLink, type Prediction, predictionOf } from './prediction.ts'
-import { withPrivileges } from './privileges.ts'
-import type { DoctorArguments, Remedy } from './remedy.ts'
+import type { AccessOptions } from './host/judge-access.ts'
+import { PORT_IN_USE, type PortCheck } from './host/ports.ts'
+import { laterFaults } from './remedies/later-faults.ts'
+import { withPrivileges } from './remedies/privileges.ts'
+import type { DoctorArguments, Remedy } from './remedies/remedy.ts'
 import type { RunningServer } from './running.ts'
-import { withRefusal } from './start-stages.ts'
-import type { Alternative } from './trials.ts'
+import { type ChainLink, type Prediction, predictionOf } from './start/prediction.ts'
+import { withRefusal } from './start/start-stages.ts'
+import type { Alternative } from './start/trials.ts'
 
 export interface DoctorOptions
   extends ServerPathOptions,
@@ -162,7 +162,7 @@ export async function withPorts(
   options: Pick<DoctorOptions, 'remote' | 'running' | 'signal'>,
 ): Promise<DoctorResult> {
   const { result, start, settings } = examination
-  const { examinePorts } = await import('./host-ports.ts')
+  const { examinePorts } = await import('./host/host-ports.ts')
   const { ports, findings, preventsStart } = await examinePorts(examination, options)
   const resultWithPorts = { ...result, ports, findings: [...result.findings, ...findings] }
   if (!preventsStart || result.prediction.outcome === 'refuses') return resultWithPorts

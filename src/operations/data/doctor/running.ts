@@ -9,7 +9,7 @@ import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { saveFinding } from '../save-tree/findings.ts'
 import type { DoctorResult } from './doctor.ts'
 import type { Examination } from './examine.ts'
-import { NOTHING } from './remedy.ts'
+import { NOTHING } from './remedies/remedy.ts'
 
 /** A server that was queried before its files were read. */
 export interface RunningServer {

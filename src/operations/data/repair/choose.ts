@@ -1,9 +1,9 @@
 /* Selects the remedy that data repair applies. */
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/examine.ts'
-import { withPrivileges } from '../doctor/privileges.ts'
-import { repairProposal, resyncProposals } from '../doctor/proposals.ts'
-import { NOTHING, type Proposal, type RepairOperation } from '../doctor/remedy.ts'
+import { withPrivileges } from '../doctor/remedies/privileges.ts'
+import { repairProposal, resyncProposals } from '../doctor/remedies/proposals.ts'
+import { NOTHING, type Proposal, type RepairOperation } from '../doctor/remedies/remedy.ts'
 import type { RepairOptions } from './repair.ts'
 
 const DISCARDING_KINDS: ReadonlySet<RepairOperation['kind'] | undefined> = new Set([

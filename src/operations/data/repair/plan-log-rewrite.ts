@@ -14,7 +14,7 @@ import { draftsOf, HEADER, stepsOf } from '../../log/repair/salvage-drafts.ts'
 import { salvageFindings } from '../../log/repair/salvage-findings.ts'
 import { salvageAll } from '../../log/repair/salvaged.ts'
 import type { Examination } from '../doctor/examine.ts'
-import type { RepairOperation } from '../doctor/remedy.ts'
+import type { RepairOperation } from '../doctor/remedies/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
 import { lossOf, quarantineStep, type RepairPlan, refusedPlan, replacementChanges, writingPlan } from './plan.ts'
 

@@ -12,8 +12,8 @@ import {
   throwIfRefused,
 } from '../../../support/change.ts'
 import { makeFinding } from '../../../support/finding.ts'
+import { UNFINISHED, unfinishedBundles } from '../doctor/checks/unfinished.ts'
 import type { Examination } from '../doctor/examine.ts'
-import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
 import { finishBundle, locationOf } from './apply.ts'
 import { baseOf } from './remedy-change.ts'
 import type { RepairOptions } from './repair.ts'

@@ -4,7 +4,7 @@ import { lastZxidOf, withoutForeignData } from '../../../ensemble/election.ts'
 import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { TaskContext } from '../../../support/progress.ts'
-import type { ObservedState } from '../present.ts'
+import type { ObservedState } from '../live/present.ts'
 
 interface ZxidRequest extends TaskContext {
   readonly live: FoundTarget

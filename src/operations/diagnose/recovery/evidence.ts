@@ -8,7 +8,7 @@ import { numberedName } from '../../../serverlog/member-names.ts'
 import { attemptUnless, ZkopsError } from '../../../support/errors.ts'
 import type { CollectedMember } from '../collect/result.ts'
 import type { Draft } from '../draft.ts'
-import type { ObservedState } from '../present.ts'
+import type { ObservedState } from '../live/present.ts'
 import type { DiagnosedServer, MemberCondition, Present } from '../result.ts'
 
 export interface HostFacts extends Pick<CollectedMember, 'id' | 'access' | 'platform'> {

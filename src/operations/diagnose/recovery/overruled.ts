@@ -1,5 +1,5 @@
 import type { Member, MemberEvent } from '../../../serverlog/members.ts'
-import { nextLastingService } from '../later-states.ts'
+import { nextLastingService } from '../incidents/later-states.ts'
 
 /**
  * The ids of the members that would lose writes by joining the current leader.

@@ -5,7 +5,7 @@
 
 import type { Draft } from '../draft.ts'
 import { isSymptom } from '../finding-roles.ts'
-import { OUTAGE } from '../load.ts'
+import { OUTAGE } from '../ranking/load.ts'
 import type { MemberFacts } from './evidence.ts'
 import { OTHER_HISTORY } from './histories.ts'
 import { damageOf, isObstacle } from './obstacles.ts'

@@ -5,10 +5,10 @@ import type { RollMember } from '../../../change/restart/view.ts'
 import { keysOf } from '../../../config/file-membership.ts'
 import { type Membership, membershipOf } from '../../../net/observe/membership.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import { readConfig } from '../../roll/member-config.ts'
-import { reportedProperties } from '../../roll/runtime.ts'
+import { readConfig } from '../../roll/drafts/member-config.ts'
+import { reportedProperties } from '../../roll/members/runtime.ts'
 import type { RollEnv } from '../../roll/work.ts'
-import { readCommittedConfig } from '../observe.ts'
+import { readCommittedConfig } from '../observe/observe.ts'
 import { inconclusive, probeReconfigEnabled, probeWriteAccess, type Sessions } from '../sessions.ts'
 
 export interface MemberSurvey {

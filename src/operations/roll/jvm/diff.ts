@@ -4,7 +4,7 @@ import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
 import { unmetFlags, type WantedFlags } from '../../../hosts/launcher/flags.ts'
 import { type DiffLine, lineDiff } from '../../../support/line-diff.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
-import type { ConfigDiff, SettingChange } from '../config-diff.ts'
+import type { ConfigDiff, SettingChange } from '../config/diff.ts'
 import type { PlannedFlags } from './draft.ts'
 
 /** A value can be quoted in too many ways to find its end, so the rest of the line is hidden. */

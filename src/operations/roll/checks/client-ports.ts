@@ -1,0 +1,68 @@
+/* Reports the client ports that a roll closes, whether it installs the files itself or finds them deployed. */
+
+import { actionMember, type RollMember } from '../../../change/restart/view.ts'
+import { closedPorts, entryOpensPlainPort, type PortChange } from '../../../ensemble/client-ports/closing.ts'
+import { closingRefusal } from '../../../ensemble/client-ports/closing-refusal.ts'
+import { connectedAddresses } from '../../../ensemble/client-ports/connected.ts'
+import type { Judgement } from '../../../ensemble/judge-route.ts'
+import { nameList } from '../../../ensemble/network/model.ts'
+import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
+import { isUnknownStart } from '../../../hosts/survey/next-start.ts'
+import type { Finding } from '../../../support/finding.ts'
+import { plural } from '../../../support/plural.ts'
+import { rollFinding } from '../findings.ts'
+import type { Surveys } from '../members/member-facts.ts'
+import type { Roll } from './preflight.ts'
+
+const SHOWN_ADDRESSES = 5
+
+/** `ids` are the members that the roll restarts. */
+export async function judgeClientPorts(ids: readonly number[], surveys: Surveys, roll: Roll): Promise<Judgement> {
+  const { kind, members, accept, observer } = roll
+  const allChanges = members.flatMap((member) => {
+    const evidence = { id: member.id, survey: surveys.get(member.id) }
+    const newConfig = kind.phases.at(-1)?.newConfig?.(member)
+    const current = nextStartFor(evidence)
+    const next = nextStartFor({ ...evidence, newConfig })
+    return isUnknownStart(current) || isUnknownStart(next) ? [] : [{ ...member, current, next }]
+  })
+  const changes = allChanges.filter(({ id }) => ids.includes(id))
+  const refused = accept.includes('client-port') ? null : closingRefusal(changes, observer.first.members.length)
+  const closing = refused === null ? await closingFindings(changes, roll) : []
+  return { refused, findings: [...closing, ...(kind.removesClientPort ? staysOpenFindings(allChanges) : [])] }
+}
+
+async function closingFindings(changes: readonly (RollMember & PortChange)[], roll: Roll): Promise<readonly Finding[]> {
+  const closingPorts = changes.flatMap((member) => closedPorts(member).map(({ port }) => ({ member, port })))
+  if (closingPorts.length === 0) return []
+  const lists = await Promise.all(
+    closingPorts.map(({ member, port }) => {
+      const { exec, values } = roll.actions.executor(actionMember(member), 'restart')
+      return connectedAddresses({ ...values, exec }, port, roll.signal)
+    }),
+  )
+  const connections = lists.flatMap((list) => list ?? [])
+  const addresses = [...new Set(connections)].sort()
+  const ports = [...new Set(closingPorts.map(({ port }) => port))]
+  const finding = (severity: Finding['severity'], usage: string): Finding => {
+    const message = `the roll closes client port ${ports.join(', ')}, which ${usage}`
+    return rollFinding('roll.port-closes', severity, message, { evidence: { ports, addresses } })
+  }
+
+  if (connections.length > 0) {
+    const shown = addresses.slice(0, SHOWN_ADDRESSES).join(', ')
+    const more = addresses.length > SHOWN_ADDRESSES ? ' and more' : ''
+    return [finding('warning', `still has ${plural(connections.length, 'connection')} from ${shown}${more}`)]
+  }
+  if (lists.includes(undefined)) {
+    return [finding('warning', 'may still have clients: its connections could not be listed')]
+  }
+  return [finding('info', 'has no connection now')]
+}
+
+function staysOpenFindings(changes: readonly PortChange[]): readonly Finding[] {
+  const ids = changes.filter(entryOpensPlainPort).map(({ id }) => String(id))
+  if (ids.length === 0) return []
+  const message = `the plaintext port of ${nameList(ids)} stays open without clientPort, because the server.N entries name it`
+  return [rollFinding('roll.port-stays-open', 'warning', message)]
+}

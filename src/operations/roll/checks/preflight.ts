@@ -1,0 +1,149 @@
+/* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
+
+import { nextCommandFor, surveyOf } from '../../../change/restart/member-survey.ts'
+import { nextList, runningList, votesIn } from '../../../change/restart/rollout.ts'
+import { rollAccess } from '../../../change/restart/sessions.ts'
+import type { RollMember, RollView } from '../../../change/restart/view.ts'
+import { withCurrentMembership } from '../../../config/file-membership.ts'
+import { type Answer, firstRefusal } from '../../../ensemble/preflight/answer.ts'
+import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
+import { passwordFiles, securityFiles } from '../../../ensemble/preflight/start-files.ts'
+import { bytesOf, isUnknownStart } from '../../../hosts/survey/next-start.ts'
+import { throwIfRefused } from '../../../support/change.ts'
+import { type Preflight, type PreflightMember, preflight } from '../../ensemble/preflight.ts'
+import { knownRelease, releaseFor, type Surveys } from '../members/member-facts.ts'
+import { executorOf } from '../members/runtime.ts'
+import { listInUse } from '../members/server-lists.ts'
+import type { RollEnv, RollKind, RollStep } from '../work.ts'
+
+export type Roll = RollEnv & { readonly kind: RollKind }
+
+/** The members that a roll depends on. One that is not restarted matters only for single questions. */
+interface Scope {
+  readonly restartedIds: readonly number[]
+  /** The voters that have to write a new epoch to their disks. Empty unless the leader is restarted. */
+  readonly electingIds: readonly number[]
+  /** Every member must then be able to store the membership, whether or not it is restarted. */
+  readonly enablesReconfig: boolean
+}
+
+/** `steps` are in order. Only each member's first step is checked now; later ones are checked before they run. */
+export async function rollPreflight(
+  view: RollView,
+  steps: readonly RollStep[],
+  surveys: Surveys,
+  roll: Roll,
+): Promise<Preflight> {
+  const { kind, found, signal } = roll
+  const { rollout } = view
+  const ids = [...new Set(steps.map(({ id }) => id))]
+  const members = await Promise.all(
+    plannedMembers(view, steps, surveys, roll).map(async (plannedMember, i) => {
+      const member = view.members[i]!
+      const nextCommand = ids.includes(member.id) ? await nextCommandFor(member, plannedMember.survey, roll) : undefined
+      return withNewFilesSurveyed({ ...plannedMember, nextCommand }, member, roll)
+    }),
+  )
+
+  const restarts = ids.map((id) => {
+    const { state, ready } = view.members.find((member) => member.id === id)!
+    return { id, leads: state === 'leading', serving: ready }
+  })
+  // For the comparison of data, a member with a restart ahead counts as leaving, because it loses what is in memory.
+  const leaving = roll.members
+    .filter((member) => kind.phases.some((phase) => !phase.isDone?.(member)))
+    .map(({ id }) => id)
+  const joiningOrPromoted =
+    rollout === undefined ? [] : ids.filter((id) => votesIn(rollout.to, id) && !votesIn(rollout.from, id))
+  const scope: Scope = {
+    restartedIds: ids,
+    electingIds: restarts.some(({ leads }) => leads) ? respondingVoterIds(members) : [],
+    enablesReconfig: kind.kind === 'reconfig enable',
+  }
+
+  const { auth } = await rollAccess(roll)
+  const preflightResult = await preflight({
+    target: found.target,
+    members,
+    judged: judgedIds(members, scope),
+    restarts,
+    leaving,
+    joiningOrPromoted,
+    auth,
+    signal,
+  })
+  const answers = preflightResult.answers.filter((answer) => isInScope(answer, scope))
+  return { ...preflightResult, answers }
+}
+
+function respondingVoterIds(members: readonly PreflightMember[]): number[] {
+  return members.filter(({ votes, answer }) => votes && answer !== null).map(({ id }) => id)
+}
+
+function judgedIds(members: readonly PreflightMember[], scope: Scope): number[] {
+  if (scope.enablesReconfig) return members.map(({ id }) => id)
+  return [...scope.restartedIds, ...scope.electingIds]
+}
+
+function isInScope(result: Answer, { restartedIds, electingIds, enablesReconfig }: Scope): boolean {
+  const { question, server } = result
+  // A member with the only copy of some data counts even if it is not restarted: an election may reload its files.
+  if (result.answer === 'no' && result.stop?.isOnlyCopy === true) return true
+  if (question === 'config-directory' && enablesReconfig) return true
+  if (question === 'disk' && server !== null && electingIds.includes(server)) return true
+
+  const concernsEnsemble = server === null || question === 'quorum-tls'
+  return concernsEnsemble ? restartedIds.length > 0 : restartedIds.includes(server)
+}
+
+/** Describes each member of the view as it will start in its first step. */
+function plannedMembers(view: RollView, steps: readonly RollStep[], surveys: Surveys, roll: Roll): PreflightMember[] {
+  const { kind } = roll
+  const { rollout } = view
+  const inUse = listInUse(view, surveys, roll)
+  // A server that is not yet a voter in any serving member's list has not acknowledged any writes.
+  const isCounted = (id: number): boolean =>
+    rollout === undefined || view.members.some((peer) => peer.ready && votesIn(runningList(peer, rollout), id))
+
+  return view.members.map((member) => {
+    const { id, address, answer } = member
+    const survey = surveys.get(id)
+    const firstStep = steps.find((step) => step.id === id)
+    const draft = firstStep === undefined ? undefined : kind.phases[firstStep.phase]!.newConfig?.(member)
+    const current = bytesOf(survey?.files.config)
+    return {
+      id,
+      answer,
+      survey,
+      observed: view.overview.members.find((observed) => observed.address === address)!,
+      executor: executorOf(member, roll),
+      votes: member.role === 'participant' && isCounted(id),
+      release: kind.release ?? releaseFor(member, roll),
+      isReleaseUnknown: (kind.release ?? knownRelease(member, roll)) === undefined,
+      newConfig: draft && current ? withCurrentMembership(draft, current) : draft,
+      changedFlags: kind.phases.flatMap((phase) => phase.changedFlags?.(member) ?? []),
+      expected: rollout === undefined ? inUse : nextList(rollout, id),
+      storesMembership: kind.kind === 'reconfig enable',
+    }
+  })
+}
+
+/** A new zoo.cfg can name files that the survey had no reason to look for. */
+async function withNewFilesSurveyed(
+  plannedMember: PreflightMember,
+  member: RollMember,
+  roll: Roll,
+): Promise<PreflightMember> {
+  if (plannedMember.newConfig === undefined) return plannedMember
+  const next = nextStartFor(plannedMember)
+  if (isUnknownStart(next)) return plannedMember
+  const paths = [...securityFiles(next, plannedMember.release), ...passwordFiles(next, plannedMember.release)]
+  const isCovered = paths.every((path) => plannedMember.survey!.paths.has(path))
+  return isCovered ? plannedMember : { ...plannedMember, survey: await surveyOf(member, roll, { paths }) }
+}
+
+/** Throws `refused.*` if the preflight finds a fault that is not accepted. */
+export async function requirePreflight(view: RollView, step: RollStep, surveys: Surveys, roll: Roll): Promise<void> {
+  const { answers } = await rollPreflight(view, [step], surveys, roll)
+  throwIfRefused(firstRefusal(answers, roll.accept))
+}

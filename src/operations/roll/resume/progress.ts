@@ -1,0 +1,88 @@
+/* Determines from the journal and the members how far an interrupted roll has got. */
+
+import { type Journal, progressOf } from '../../../change/ensemble/journal.ts'
+import { regressionOf } from '../../../change/restart/aspects.ts'
+import { compareWith } from '../../../change/restart/compare-baseline.ts'
+import { hasRestarted, type Trace, traceOf } from '../../../change/restart/trace.ts'
+import type { RollMember } from '../../../change/restart/view.ts'
+import type { Baseline } from '../../../ensemble/restart/compare.ts'
+import type { RollJournal, RollPhase, Unplanned } from '../work.ts'
+
+/** The last attempt at a step, as the journal records it. */
+interface RecordedAttempt {
+  /** The number of the step, from 1. */
+  readonly step: number
+  /** Identifies the member's process before the restart. */
+  readonly oldTrace: Trace | undefined
+  isRestartRecorded: boolean
+}
+
+/** The steps that the journal records as done, plus an interrupted step that is verified to be complete. */
+export async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<ReadonlySet<number>> {
+  const done = new Set(progressOf(journal).done)
+  for (const attempt of lastAttempts(journal)) {
+    if (done.has(attempt.step)) continue
+    if (await hasSucceeded(attempt, journal, roll)) done.add(attempt.step)
+  }
+  return done
+}
+
+/** Only the last attempt at each step counts: the process may have changed because an earlier one was rolled back. */
+function lastAttempts({ entries }: RollJournal): RecordedAttempt[] {
+  let attempts: RecordedAttempt[] = []
+  for (const entry of entries) {
+    if (!('step' in entry)) continue
+    if (entry.event === 'begin') {
+      const oldTrace = entry.evidence?.trace as Trace | undefined
+      attempts = attempts.filter(({ step }) => step !== entry.step)
+      attempts.push({ step: entry.step, oldTrace, isRestartRecorded: false })
+      continue
+    }
+    const attempt = attempts.find(({ step }) => step === entry.step)
+    if (attempt !== undefined && entry.evidence?.restarted === true) attempt.isRestartRecorded = true
+  }
+  return attempts
+}
+
+/** Whether the member of an interrupted step has restarted, and works as planned. */
+async function hasSucceeded(
+  { step, oldTrace, isRestartRecorded }: RecordedAttempt,
+  journal: RollJournal,
+  roll: Unplanned,
+): Promise<boolean> {
+  const plannedStep = journal.data.steps[step - 1]
+  const member = roll.members.find(({ id }) => id === plannedStep?.id)
+  if (member === undefined || !member.ready || oldTrace === undefined) return false
+
+  // `hasRestarted` returns undefined if the evidence is inconclusive. The step is then repeated.
+  if (hasRestarted(oldTrace, await traceOf(member), member, isRestartRecorded) !== true) return false
+  const phase = roll.kind.phases[plannedStep!.phase]!
+  return worksAsPlanned(member, phase, baselinesOf(journal).get(step), roll)
+}
+
+/** Whether the phase's change is in effect on a restarted member, and what worked before still works. */
+async function worksAsPlanned(
+  member: RollMember,
+  phase: RollPhase,
+  baseline: Baseline | undefined,
+  roll: Unplanned,
+): Promise<boolean> {
+  const problem = await phase.after?.(member)
+  if (problem !== undefined) return false
+  const comparisons = await compareWith(baseline ?? {}, member, roll.observer.first, roll)
+  return regressionOf(member, comparisons, roll.accept) === undefined
+}
+
+/**
+ * The baselines by step number, with which a repeated step is compared. Partial baselines are accepted, because earlier
+ * zkops releases recorded only the login.
+ */
+export function baselinesOf({ entries }: Journal): ReadonlyMap<number, Baseline> {
+  const baselines = new Map<number, Baseline>()
+  for (const entry of entries) {
+    if (entry.event !== 'begin') continue
+    const { ports, login, data, launch }: Baseline = entry.evidence ?? {}
+    if (ports || login || launch) baselines.set(entry.step, { ports, login, data, launch })
+  }
+  return baselines
+}
