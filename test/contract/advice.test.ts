@@ -32,7 +32,7 @@ const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   'A roll or a membership change has checked this member, and holds the lock that another command would need.':
     /^(?:change\/restart\/|config\/upgrade\/changes|operations\/(?:roll\/(?:step|failure)|reconfig\/verify)|support\/codes\/stopped)/,
   'These are the ordered steps of a planned deployment that zkops cannot carry out itself.':
-    /^operations\/(?:config\/(?:generate|joiner)\/|reconfig\/(?:refusals|path-refusals|enable\/manual-steps)|roll\/config)|^ensemble\/client-ports\/closing/,
+    /^operations\/(?:config\/(?:generate|joiner)\/|reconfig\/(?:plan\/(?:path-)?refusals|enable\/manual-steps)|roll\/config)|^ensemble\/client-ports\/closing/,
   'The operator has asked to replace the data, which needs stopped servers.':
     /^(?:operations\/(?:backup\/restore|recover\/|snapshot\/build\/)|change\/files\/\S+ stop it first)/,
   'Without exec, a step of the recovery names the check that must pass first.':
