@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import { type Layout, resolveLayout } from '../datadir/resolve/layout.ts'
 import { canonical, hasData, storeAt } from '../datadir/resolve/stores.ts'
-import { attemptUnless, isCode, nullOnFailure, ZkopsError } from '../support/errors.ts'
+import { attemptUnless, isCode, nullUnlessFatal, ZkopsError } from '../support/errors.ts'
 import { namesIn } from '../support/file-status.ts'
 import { quoted } from '../support/shell-words.ts'
 
@@ -58,7 +58,7 @@ function hintInDataDirectory(file: string, kind: Kind): string | undefined {
 async function hintOnThisHost(file: string, kind: Kind): Promise<string | undefined> {
   if (isAbsolute(file) || process.env.ZKOPS_NO_LOCAL) return undefined
   const { peekAtThisHost } = await import('../ensemble/discovery/discover.ts')
-  const host = await peekAtThisHost({}).catch(nullOnFailure)
+  const host = await peekAtThisHost({}).catch(nullUnlessFatal)
   const config = host?.server?.config
   if (!config || host.ambiguity !== undefined) return undefined
 

@@ -211,13 +211,13 @@ export function ignoreMissing(file: string): (error: unknown) => Promise<undefin
   return (error) => (systemErrorCode(error) === 'ENOENT' ? Promise.resolve(undefined) : throwFileError(file)(error))
 }
 
-/** Returns for a `ZkopsError`, which the caller can handle. Rethrows `interrupted` and other errors. */
-export function rethrowIfUnexpected(error: unknown): void {
+/** An error is fatal if it must end the command: an interruption, or anything but a `ZkopsError`, such as a bug. */
+export function rethrowIfFatal(error: unknown): void {
   if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
 }
 
-/** An error handler for optional evidence: yields null for a `ZkopsError`. Rethrows `interrupted` and other errors. */
-export function nullOnFailure(error: unknown): null {
-  rethrowIfUnexpected(error)
+/** An error handler for optional evidence. */
+export function nullUnlessFatal(error: unknown): null {
+  rethrowIfFatal(error)
   return null
 }

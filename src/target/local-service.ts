@@ -3,18 +3,18 @@
 import { peekAtLocalBase } from '../ensemble/discovery/discover.ts'
 import { chooseSupervisor, whyUnseen } from '../hosts/supervisor/choose.ts'
 import { locateMember } from '../hosts/survey/locate.ts'
-import { nullOnFailure } from '../support/errors.ts'
+import { nullUnlessFatal } from '../support/errors.ts'
 import { call } from '../support/shell-words.ts'
 
 /** Undefined unless a systemd unit or an init script certainly runs the server. A start script needs its environment. */
 export async function localServiceCommand(verb: 'start' | 'stop'): Promise<string | undefined> {
-  const base = await peekAtLocalBase().catch(nullOnFailure)
+  const base = await peekAtLocalBase().catch(nullUnlessFatal)
   if (base?.source.kind !== 'host') return undefined
   const { ownId, isRunning } = base.source
   const server = base.servers.find(({ id }) => id === ownId)
   if (server === undefined) return undefined
 
-  const located = await locateMember(server, { signal: new AbortController().signal }).catch(nullOnFailure)
+  const located = await locateMember(server, { signal: new AbortController().signal }).catch(nullUnlessFatal)
   if (located === null || whyUnseen(located.survey, isRunning) !== undefined) return undefined
   const { installation, process: serverProcess, callerUid } = located.survey
   const choice = chooseSupervisor(installation!, serverProcess !== undefined)

@@ -4,7 +4,7 @@ import { surveyHost } from '../../hosts/survey/survey.ts'
 import { type ObservedMember, platformOf } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import type { LoggedCause } from '../restart/commands.ts'
 import { causeText, type StartFailure, StartWatch } from '../restart/failed-start.ts'
 import { queryServer, type ServerWork, type ServiceSite, serves, stillRuns } from './servers.ts'
@@ -40,7 +40,7 @@ async function waitUntilServing(site: ServiceSite, sinceMs: number, work: Server
   const watch = new StartWatch(undefined, {
     state: () => supervisor.state(signal),
     survey: async () => (await surveyHost(executor, { signal, dataDir, dataLogDir })).survey,
-    cause: async () => (await work.loggedCause(executor, sinceMs, signal).catch(nullOnFailure)) ?? undefined,
+    cause: async () => (await work.loggedCause(executor, sinceMs, signal).catch(nullUnlessFatal)) ?? undefined,
   })
   const startedMs = clock.now()
   let reportedState = ''

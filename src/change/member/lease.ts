@@ -5,7 +5,7 @@
 import { uptime } from 'node:os'
 import { join } from 'node:path'
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { isFromOtherBoot } from '../ensemble/author.ts'
 import { holderOf, holderText, isStaleHolder, ownHolder } from '../ensemble/lock-znode.ts'
@@ -54,6 +54,6 @@ export async function withLease<T>(
     return await work(leasedHost)
   } finally {
     const release = { lines: ['release'], timeoutMs: RELEASE_TIMEOUT_MS }
-    await runOnHost(leasedHost, release, new AbortController().signal).catch(nullOnFailure)
+    await runOnHost(leasedHost, release, new AbortController().signal).catch(nullUnlessFatal)
   }
 }

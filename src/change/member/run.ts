@@ -6,7 +6,7 @@
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { type Applied, throwIfRefused } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
-import { isCode, nullOnFailure } from '../../support/errors.ts'
+import { isCode, nullUnlessFatal } from '../../support/errors.ts'
 import type { ChangeStep, Halt, StepAction } from '../ensemble/runner.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
 import type { MemberWork, Rehearsal } from './apply.ts'
@@ -161,7 +161,9 @@ export class MemberRun<R extends Rehearsal> {
   private async restartOnOldFiles(): Promise<boolean> {
     const { work, member } = this
     if (member.answer === null || !this.rehearsal.startsBefore) return false
-    const view = await startMember(member, await work.observer.poll(), [work.service!.start], work).catch(nullOnFailure)
+    const view = await startMember(member, await work.observer.poll(), [work.service!.start], work).catch(
+      nullUnlessFatal,
+    )
     return view !== null
   }
 }

@@ -11,7 +11,7 @@ import { blockersOf, type HoldGoal } from '../../net/platform/pod-plan.ts'
 import type { PodSet, SetPod } from '../../net/platform/pod-set.ts'
 import { keepsData } from '../../net/platform/pod-volumes.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { queryServer, serves } from '../install/servers.ts'
 import { unsavedRefusal } from '../member/gates.ts'
 import type { HoldOutlook } from './checks.ts'
@@ -52,7 +52,7 @@ async function restartRefusal(
   // A pod that keeps crashing has no tree in memory, so only its files matter.
   if (pod.keepsCrashing) return keepsData(pod.object, set.container, executor) ? null : blockedRefusal(set, pod)
 
-  const location = await locateMember(executor, work).catch(nullOnFailure)
+  const location = await locateMember(executor, work).catch(nullUnlessFatal)
   if (location === null || !keepsData(pod.object, set.container, location)) return blockedRefusal(set, pod)
 
   const { id } = executor

@@ -5,7 +5,7 @@ import { holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { objectsFrom, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { isCode, rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
+import { isCode, rethrowIfFatal, ZkopsError } from '../../support/errors.ts'
 import { withRestarts } from './blockers.ts'
 import { type MemberSet, type PodWork, podsText } from './members.ts'
 
@@ -45,8 +45,7 @@ async function permissionRefusal(set: PodSet, goal: HoldGoal, signal: AbortSigna
     try {
       await objectsFrom({ ...set.kubectl(...args), text: `kubectl ${args.slice(0, 2).join(' ')}` }, signal)
     } catch (error) {
-      // This rethrows anything but an expected failure.
-      rethrowIfUnexpected(error)
+      rethrowIfFatal(error)
       return refusal('hold', `the cluster does not allow the hold: ${(error as Error).message}. ${PERMISSIONS_HINT}`)
     }
   }

@@ -5,7 +5,7 @@ import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { objectsFrom, type PodSet, readAgain } from '../../net/platform/pod-set.ts'
 import { throwIfRefused } from '../../support/change.ts'
 import { clock, pollUntil } from '../../support/clock.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { POD_ACTIONS, queryServer } from '../install/servers.ts'
 import { withRestarts } from './blockers.ts'
 import { type HoldOutlook, holdOutlook, joinOutlooks } from './checks.ts'
@@ -34,7 +34,7 @@ async function waitForSet(
   const { signal } = work
   const deadline = clock.now() + podWaitMs(work)
   while (clock.now() < deadline) {
-    const currentSet = await readAgain(set, signal).catch(nullOnFailure)
+    const currentSet = await readAgain(set, signal).catch(nullUnlessFatal)
     if (currentSet !== null && isDone(currentSet)) return currentSet
     await clock.sleep(POLL_MS, signal)
   }

@@ -13,7 +13,7 @@ import { dataSample, readParents } from '../../ensemble/restart/sample.ts'
 import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { containerOf } from '../../net/platform/container.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import type { RestartEnv } from './commands.ts'
 import { loginFailure, withMemberSession } from './sessions.ts'
 import { actionMember, type RollMember, type RollView, votersIn } from './view.ts'
@@ -82,7 +82,7 @@ export async function parentsOf(
   env: RestartEnv,
   paths?: readonly string[],
 ): Promise<DataSample['parents']> {
-  const parents = await withMemberSession(member, env, (session) => readParents(session, paths)).catch(nullOnFailure)
+  const parents = await withMemberSession(member, env, (session) => readParents(session, paths)).catch(nullUnlessFatal)
   return parents ?? undefined
 }
 

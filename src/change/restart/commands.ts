@@ -8,7 +8,7 @@ import { CutShortError } from '../../hosts/supervisor/command.ts'
 import { hasStopped, type StopEvidence, waitWhile } from '../../hosts/supervisor/stopped.ts'
 import { isListening } from '../../net/listening.ts'
 import { clock } from '../../support/clock.ts'
-import { isCode, nullOnFailure, type ZkopsError } from '../../support/errors.ts'
+import { isCode, nullUnlessFatal, type ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import type { Trace } from './trace.ts'
@@ -94,7 +94,7 @@ export function waitForExit(member: RollMember, work: RestartWork): Promise<void
     // The server itself is not queried: only its process and its port count as evidence.
     responds: async () => false,
     async sighting() {
-      const seen = await sighting(work.signal).catch(nullOnFailure)
+      const seen = await sighting(work.signal).catch(nullUnlessFatal)
       return seen ?? undefined
     },
     isPortOpen: () => isPortOpen(member, work),

@@ -3,7 +3,7 @@
 import type { ServiceState } from '../../hosts/supervisor/model.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { clock } from '../../support/clock.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import type { LoggedCause, RestartEnv } from './commands.ts'
 import { surveyOf } from './member-survey.ts'
 import { actionMember, type RollMember } from './view.ts'
@@ -33,10 +33,10 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
   return new StartWatch(oldPid, {
     state: () => env.actions.supervisor(actionMember(member)).state(env.signal),
     survey: async () =>
-      (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullOnFailure)) ?? undefined,
+      (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullUnlessFatal)) ?? undefined,
     async cause() {
       if (server === undefined) return undefined
-      return (await env.loggedCause(server, sinceMs, env.signal).catch(nullOnFailure)) ?? undefined
+      return (await env.loggedCause(server, sinceMs, env.signal).catch(nullUnlessFatal)) ?? undefined
     },
   })
 }

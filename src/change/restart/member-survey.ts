@@ -6,7 +6,7 @@ import { isLocalHost } from '../../hosts/member-host.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../hosts/survey/survey.ts'
 import { serverFiles } from '../../sandbox/files.ts'
-import { rethrowIfUnexpected } from '../../support/errors.ts'
+import { rethrowIfFatal } from '../../support/errors.ts'
 import type { RestartEnv } from './commands.ts'
 import { actionMember, type RollMember } from './view.ts'
 
@@ -39,7 +39,7 @@ export async function nextCommandFor(
   try {
     return await actions.supervisor(actionMember(member)).nextCommand?.(survey, signal)
   } catch (error) {
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     return (error as Error).message
   }
 }

@@ -12,7 +12,7 @@ import { type Session, withSession } from '../../net/client/session.ts'
 import type { OpenSession } from '../../net/client/types.ts'
 import { noClientPort, sessionEndpoint } from '../../net/observe/source.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
-import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { isCode, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { HeldLock } from '../ensemble/held-lock.ts'
 import { holderText, isStaleHolder, LOCK_PATH, lockHolder } from '../ensemble/lock-znode.ts'
@@ -56,7 +56,7 @@ export async function lockRefusal(env: RestartEnv): Promise<Refusal | null> {
     if (holder === null || holder === 'unknown' || isStaleHolder(holder)) return null
     return refusal('locked', `the ensemble is locked by ${holderText(holder)}. Wait until that change has finished`)
   } catch (error) {
-    return nullOnFailure(error)
+    return nullUnlessFatal(error)
   }
 }
 

@@ -4,7 +4,7 @@ import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { type LiveContext, type LiveSession, prefixChroot, withLiveSession } from '../../ensemble/session.ts'
 import type { ConnectionEvent, Session, SessionOptions } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
-import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { isCode, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { untilAborted } from '../../support/on-abort.ts'
 import { identityText } from './acl.ts'
 import { detectKeeper } from './detect-keeper.ts'
@@ -123,7 +123,7 @@ export function sessionText(names: readonly string[]): string {
 
 /** Adds the session's identities to the hint. Servers report them from 3.7 on. */
 async function withIdentities(error: ZkopsError, session: Session): Promise<ZkopsError> {
-  const identities = await session.whoAmI().catch(nullOnFailure)
+  const identities = await session.whoAmI().catch(nullUnlessFatal)
   if (identities === null || identities.length === 0) return error
   const names = identities.map(({ scheme, user }) => identityText({ scheme, id: user }))
   const hint = `${sessionText(names)}${error.hint ?? ''}`.trim()

@@ -10,7 +10,7 @@ import { liveOptions } from '../../cli/flags/live.ts'
 import { MEMBER_TARGET, memberFilesRequest } from '../../cli/flags/member-change.ts'
 import { type PurgeChange, type PurgeOptions, planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 
 type PurgeFlags = FlagValues<typeof DataPurge.flags> & ExecutionFlags
 
@@ -90,7 +90,7 @@ export default class DataPurge extends ChangeCommand {
     const { changeOnPods } = await import('../../operations/member/on-pods.ts')
     const request = { ...member, ...this.context, hold: flags.hold === true }
     // Only a hold needs a client port.
-    const live = request.hold ? await member.live.live() : await member.live.live().catch(nullOnFailure)
+    const live = request.hold ? await member.live.live() : await member.live.live().catch(nullUnlessFatal)
     const dialog = this.podDialog(flags)
     const result = await changeOnPods('data purge', { ...request, live: live ?? undefined }, dialog, () =>
       planMemberPurge(request, options).then(setExitCodeIfBlocked),

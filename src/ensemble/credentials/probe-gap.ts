@@ -5,7 +5,7 @@ import type { Address } from '../../config/inventory/connect.ts'
 import type { CredentialGap } from '../../config/inventory/host-credentials.ts'
 import { withSession } from '../../net/client/session.ts'
 import { diagnoseTls } from '../../net/tls-diagnosis.ts'
-import { isCode, nullOnFailure } from '../../support/errors.ts'
+import { isCode, nullUnlessFatal } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { commandSignal } from '../../support/shutdown.ts'
 
@@ -29,6 +29,6 @@ export async function probeGap(
   const isRefused = await withSession({ ...options, connect: connect.map(hostPort).join(',') }, async (session) => {
     await session.exists('/')
     return false
-  }).catch((error) => isCode(error, 'server.session-closed-require-sasl') || nullOnFailure(error))
+  }).catch((error) => isCode(error, 'server.session-closed-require-sasl') || nullUnlessFatal(error))
   return isRefused ? 'login' : undefined
 }

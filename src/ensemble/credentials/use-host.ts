@@ -5,7 +5,7 @@ import type { ClientConfigs } from '../../config/inventory/credentials.ts'
 import { type CredentialGap, givenCredentials } from '../../config/inventory/host-credentials.ts'
 import type { Environment, LiveOptions } from '../../config/inventory/target.ts'
 import { reportChosenCredentials } from '../../support/chosen-target.ts'
-import { rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
+import { rethrowIfFatal, ZkopsError } from '../../support/errors.ts'
 import { commandSignal } from '../../support/shutdown.ts'
 import { warn } from '../../support/warn.ts'
 import { findHostSettings, type HostSettings, hasCredentials, settingsText } from './host-settings.ts'
@@ -53,7 +53,7 @@ export async function neededSettings(
   }
   const request = { ...wishes, reason: 'needed', environment, signal: commandSignal() } as const
   const settings: HostSettings | undefined = await findHostSettings(base, request).catch((error) => {
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     report(error)
     return undefined
   })

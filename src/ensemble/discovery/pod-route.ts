@@ -9,7 +9,7 @@ import { readScope } from '../../net/platform/read-scope.ts'
 import { serverContainers } from '../../net/platform/server-container.ts'
 import type { Output } from '../../net/remote/capture.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { hostAddressText, type PodAddress } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -81,7 +81,7 @@ export async function resolvePodAddress(typed: PodAddress, search: Search): Prom
   // Without a namespace in the address, earlier releases had none in `exec`.
   const unpinnedExec = kubectlExec(scope.namespace === defaultNamespace ? {} : { namespace: typed.namespace }, search)
   async function wayTo(pod: string): Promise<Way> {
-    const container = await getOrInsert(containers, groupOf(pod), () => findContainer(pod).catch(nullOnFailure))
+    const container = await getOrInsert(containers, groupOf(pod), () => findContainer(pod).catch(nullUnlessFatal))
     return { ...wayOf({ ...address, pod, container: container ?? undefined }, search), unpinnedExec }
   }
   return { address, scope, wayTo, statefulSet }
@@ -92,7 +92,7 @@ async function chooseContainer(pod: Pod, address: PodAddress, search: Search): P
   const names = pod.spec?.containers?.map(({ name }) => name) ?? []
   if (names.length < 2) return names[0]
   const showsServer = async (container: string): Promise<boolean> => {
-    const report = await askNamed(wayOf({ ...address, container }, search), search).catch(nullOnFailure)
+    const report = await askNamed(wayOf({ ...address, container }, search), search).catch(nullUnlessFatal)
     return report !== null && candidatesIn(report).some(({ process }) => process !== undefined)
   }
   const sightings = await Promise.all(names.map(showsServer))

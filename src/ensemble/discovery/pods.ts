@@ -1,7 +1,7 @@
 /* Finds an ensemble from a kubectl:// address. The peers are pods of the same namespace. */
 import { serverOf } from '../../config/inventory/inventory.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
-import { nullOnFailure, rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
+import { nullUnlessFatal, rethrowIfFatal, ZkopsError } from '../../support/errors.ts'
 import type { PodAddress } from '../../support/host-address.ts'
 import { warn } from '../../support/warn.ts'
 import { askNamed, askPeer } from './ask.ts'
@@ -56,13 +56,12 @@ function membersListedBy(listingServer: NamedServer, route: PodRoute, search: Se
  * StatefulSet. If none can be read, they are derived from the StatefulSet. Rethrows `failure` if that is not possible.
  */
 async function membersFromSiblings(failure: unknown, route: PodRoute, search: Search): Promise<readonly FoundMember[]> {
-  // The result is not needed: the call only rethrows an interruption or a programming error.
-  rethrowIfUnexpected(failure)
+  rethrowIfFatal(failure)
   const { address } = route
   const podSet = await fetchStatefulSet(route)
   if (!podSet?.pods.includes(address.pod)) throw failure
   for (const pod of podSet.pods.filter((sibling) => sibling !== address.pod)) {
-    const listingServer = await readPodServer(pod, route, search).catch(nullOnFailure)
+    const listingServer = await readPodServer(pod, route, search).catch(nullUnlessFatal)
     if (listingServer !== null) return membersListedBy(listingServer, route, search)
   }
 

@@ -4,7 +4,7 @@ import { loadMember } from '../../config/files/load.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import { memberHost } from '../../hosts/member-host.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { MAX_PORT } from '../../support/host-address.ts'
 
 /** Reads zoo.cfg through `exec`. Null if `exec` or `config` is unset or the read fails. Throws `interrupted`. */
@@ -12,7 +12,7 @@ export async function remoteConfig(server: Executor, signal: AbortSignal): Promi
   if (server.exec === null || server.config === null) return null
   const { config } = server
   const load = (bytes: Buffer | string) => (typeof bytes === 'string' ? null : loadMember(config, bytes).member)
-  return memberHost(server.exec, server, signal).read(config).then(load).catch(nullOnFailure)
+  return memberHost(server.exec, server, signal).read(config).then(load).catch(nullUnlessFatal)
 }
 
 export const isEnabled = (config: Member | null, key: string): boolean =>

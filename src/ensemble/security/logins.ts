@@ -5,7 +5,7 @@ import { parseJaas } from '../../config/java/jaas.ts'
 import { judgeLogins, type LoginEvidence, type LoginVerdict } from '../../config/security/login.ts'
 import { jaasPath } from '../../config/security/login-section.ts'
 import { isUnknownStart } from '../../hosts/survey/next-start.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import type { Answer } from '../preflight/answer.ts'
 import { nextStartFor } from '../preflight/judge.ts'
 import { type HostedMember, type SecurityOutcome, verdictToOutcome } from './next-start.ts'
@@ -44,7 +44,7 @@ async function readLoginEvidence(member: HostedMember, signal: AbortSignal): Pro
   const nextStart = nextStartFor(member)
   if (isUnknownStart(nextStart)) return undefined
   const path = jaasPath(nextStart.config)
-  const bytes = path?.startsWith('/') ? await readOnHost(member, path, signal).catch(nullOnFailure) : null
+  const bytes = path?.startsWith('/') ? await readOnHost(member, path, signal).catch(nullUnlessFatal) : null
   const jaas = Buffer.isBuffer(bytes) ? parseJaas(bytes.toString(), true) : undefined
   return { config: nextStart.config, release: member.release, jaas }
 }

@@ -4,7 +4,7 @@ import type { Member } from '../../config/member.ts'
 import type { PeerHost } from '../../config/security/peer.ts'
 import { hostKind } from '../../config/topology.ts'
 import { type MemberHost, memberHost } from '../../hosts/member-host.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
 
@@ -25,7 +25,7 @@ export async function resolvePeers(
   const all = entries.map(({ id, addresses }) => [Number(id), unbracketed(addresses[0]?.host ?? '*')] as const)
   const hosts = new Map(all.filter(([, host]) => hostKind(host) !== 'wildcard'))
   const script = `for h in ${[...new Set(hosts.values())].map(quoted).join(' ')}; do { ${LOOKUP}; } & done; wait`
-  const result = await (remote ?? memberHost(null, THIS_MACHINE, signal)).run(script).catch(nullOnFailure)
+  const result = await (remote ?? memberHost(null, THIS_MACHINE, signal)).run(script).catch(nullUnlessFatal)
   const rows = String(result?.stdout ?? '').split('\n')
   const resolved = (host: string): PeerHost => {
     const [, address, reverseName] = rows.find((row) => row.startsWith(`${host} `))?.match(/\S+/g) ?? []

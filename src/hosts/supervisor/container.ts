@@ -6,7 +6,7 @@ import type { InspectedContainer } from '../../net/platform/container-state.ts'
 import { podHold } from '../../net/platform/pod-set.ts'
 import { HELD_PREDICATE, heldRemedy } from '../../net/platform/pod-state.ts'
 import { inspect, isStopped } from '../../net/platform/stopped.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { derivedAction, type HostRoute, wrapped } from './command.ts'
 import { type Actions, type ServiceState, type Sighting, type Supervisor, UNOBSERVED } from './model.ts'
 import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
@@ -58,7 +58,7 @@ async function engineActions(container: Container, subject: Subject, signal: Abo
     derivedAction(verb, container.command(verb, container.name), subject)
   // The check for another supervisor is skipped if the inventory has its own restart command.
   const inspection =
-    subject.commands.restart === null ? await inspect(subject.executor, signal).catch(nullOnFailure) : null
+    subject.commands.restart === null ? await inspect(subject.executor, signal).catch(nullUnlessFatal) : null
   const owner = inspection ? ownerOf(inspection.inspected) : undefined
   if (owner) return { doubt: `${owner} runs container ${container.name}, and would replace it` }
   return { restart: action('restart'), stop: action('stop'), start: action('start') }
@@ -77,10 +77,10 @@ export function ownerOf({ Config }: InspectedContainer): string | undefined {
  * data. The action is therefore offered only if the data is on such a volume.
  */
 async function podActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
-  const survey = await surveySubject(subject, signal).catch(nullOnFailure)
+  const survey = await surveySubject(subject, signal).catch(nullUnlessFatal)
   const dataDir = survey?.dataDir?.path ?? subject.executor.dataDir
   const dataLogDir = survey?.dataLogDir?.path ?? subject.executor.dataLogDir
-  const pod = await podHold({ ...subject.executor, dataDir, dataLogDir }, signal).catch(nullOnFailure)
+  const pod = await podHold({ ...subject.executor, dataDir, dataLogDir }, signal).catch(nullUnlessFatal)
   if (pod == null) {
     return { doubt: `${container.name} is not known to be a pod of a StatefulSet with its data on a claim` }
   }
@@ -109,7 +109,7 @@ function withState(
 ): Actions & Pick<Supervisor, 'state'> {
   let beforeStart: InspectedContainer | undefined
   let firstAfterStart: InspectedContainer | undefined
-  const tryInspect = async (signal: AbortSignal) => (await inspect(executor, signal).catch(nullOnFailure))?.inspected
+  const tryInspect = async (signal: AbortSignal) => (await inspect(executor, signal).catch(nullUnlessFatal))?.inspected
 
   async function recordStart(inner: () => Promise<void>, signal: AbortSignal): Promise<void> {
     beforeStart = await tryInspect(signal)

@@ -4,7 +4,7 @@
  */
 
 import { ONLY_ROOT } from '../../support/advice.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { Launcher, Unit } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
@@ -87,7 +87,7 @@ async function fromScript(
 /** Surveys the peers, and keeps those that run from a start script. They show how to start a stopped server. */
 async function scriptPeers(peers: readonly Subject[], signal: AbortSignal): Promise<readonly Survey[]> {
   const surveys = await Promise.all(
-    peers.map((peer) => surveySubject(peer, signal, { withInstallation: true }).catch(nullOnFailure)),
+    peers.map((peer) => surveySubject(peer, signal, { withInstallation: true }).catch(nullUnlessFatal)),
   )
   return surveys.flatMap((survey) => {
     const isScript = survey?.process !== undefined && chooseSupervisor(survey.installation!, true).kind === 'script'

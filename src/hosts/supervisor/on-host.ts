@@ -5,7 +5,7 @@
  */
 
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
-import { isKind, rethrowIfUnexpected } from '../../support/errors.ts'
+import { isKind, rethrowIfFatal } from '../../support/errors.ts'
 import type { Unit } from '../installation/model.ts'
 import { nextCommandOf } from '../launcher/next-command.ts'
 import type { Survey } from '../survey/model.ts'
@@ -30,8 +30,7 @@ export async function hostSupervisor(
     return await examineHost(subject, peers, signal)
   } catch (error) {
     if (isKind(error, 'usage')) throw error
-    // This rethrows an interruption or a programming error.
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     // Written commands may work without exec. If a change does need it, its own checks report the failure.
     const doubt = (error as Error).message
     return {

@@ -1,5 +1,5 @@
 /* Keeps a launcher from trusting a pid file that names another program, as one may after a reboot. */
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { PidFile } from '../installation/model.ts'
 import type { Survey } from '../survey/model.ts'
@@ -29,7 +29,7 @@ export function withPidFileGuard(
   const guarded = (action: MemberAction | undefined) =>
     wrapped(action, `first removes ${path}, which names another program, process ${pid}`, async (inner, signal) => {
       const removal = changeService(route, `remove ${path}`, [call('remove_pid_file', path, pid!)], { signal })
-      await (isRequired ? removal : removal.catch(nullOnFailure))
+      await (isRequired ? removal : removal.catch(nullUnlessFatal))
       await inner()
     })
   return { ...actions, restart: guarded(actions.restart), stop: guarded(actions.stop), start: guarded(actions.start) }

@@ -1,7 +1,7 @@
 /* Asks sudo, before a stop, whether it will allow the starts that follow. */
 import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { commandAction } from './command.ts'
 import type { Subject } from './subject.ts'
 import { sudoQuestion } from './written.ts'
@@ -16,7 +16,7 @@ export async function sudoObstacle(
   async function isAllowed(command: ServerCommand | null): Promise<boolean | undefined> {
     const question = sudoQuestion(command)
     if (question === undefined) return undefined
-    const result = await commandAction('start', question, subject).run(signal).catch(nullOnFailure)
+    const result = await commandAction('start', question, subject).run(signal).catch(nullUnlessFatal)
     return result !== null
   }
 

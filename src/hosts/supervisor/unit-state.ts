@@ -4,7 +4,7 @@
  */
 
 import { REDACTED } from '../../config/disclosure.ts'
-import { isCode, nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { isCode, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { SUSPECT_NAME } from '../../support/secrets.ts'
 import { call } from '../../support/shell-words.ts'
 import { CutShortError, type HostRoute, wrapped } from './command.ts'
@@ -74,12 +74,12 @@ export function withUnitState(
 
 /** Empty if the host cannot be queried. */
 async function readProperties(route: HostRoute, name: string, signal: AbortSignal): Promise<UnitProperties> {
-  const output = await askHost(route, [call('describe_unit', name)], { signal }).catch(nullOnFailure)
+  const output = await askHost(route, [call('describe_unit', name)], { signal }).catch(nullUnlessFatal)
   return output === null ? {} : parseUnitProperties(output)
 }
 
 async function readStatusAndJournal(route: HostRoute, name: string, signal: AbortSignal): Promise<string> {
-  const output = await askHost(route, [call('unit_report', name)], { signal }).catch(nullOnFailure)
+  const output = await askHost(route, [call('unit_report', name)], { signal }).catch(nullUnlessFatal)
   const journal = output?.lines('journal') ?? []
   const status = [`${name}:`, ...(output?.lines('report') ?? [])].join(' ')
   const lines = journal.length === 0 ? [status] : [status, 'The end of its journal:', ...journal]

@@ -1,6 +1,6 @@
 /* Finds the operators and GitOps controllers that would revert a change to a StatefulSet. */
 import { type Refusal, refusal } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { Metadata } from './kubernetes-objects.ts'
 import { objectsFrom, PAUSED, type PodSet } from './pod-set.ts'
@@ -126,7 +126,7 @@ export function revertRefusal(set: PodSet, controller: Controller, resources: re
 /** The refusal for the first controller that may revert a change, or null if there is none. */
 export async function controllerRefusal(set: PodSet, signal: AbortSignal): Promise<Refusal | null> {
   const get = async <T extends object>(...args: readonly string[]): Promise<readonly T[]> =>
-    (await objectsFrom<T>(set.kubectl('get', ...args, '-o', 'json'), signal).catch(nullOnFailure)) ?? []
+    (await objectsFrom<T>(set.kubectl('get', ...args, '-o', 'json'), signal).catch(nullUnlessFatal)) ?? []
   // kubectl omits `managedFields` by default, so the StatefulSet is read again with them.
   const [object = set.object] = await get<PodSet['object']>(`sts/${set.name}`, '--show-managed-fields')
   for (const controller of controllersOf({ ...set, object })) {

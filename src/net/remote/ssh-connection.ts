@@ -13,7 +13,7 @@ import type { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type TemporaryDirectory, temporaryDirectory } from '../../io/temporary-directory.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { closeAndWait } from '../../support/shutdown.ts'
 import { cleanUpAfterExit } from '../../support/watchdog.ts'
 import type { Invocation } from './command.ts'
@@ -224,7 +224,7 @@ function keepAliveSettings(config: string): readonly string[] {
 
 async function createSocketDirectory(): Promise<TemporaryDirectory | undefined> {
   for (const parent of [resolve(tmpdir()), '/tmp', '/dev/shm'].filter((path) => USABLE_PARENT.test(path))) {
-    const directory = await temporaryDirectory('zkops-ssh-', parent).catch(nullOnFailure)
+    const directory = await temporaryDirectory('zkops-ssh-', parent).catch(nullUnlessFatal)
     if (directory !== null) return directory
   }
   return undefined

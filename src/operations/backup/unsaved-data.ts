@@ -11,7 +11,7 @@ import { OverlayStore } from '../../backup/store/overlay-store.ts'
 import { unfinishedJob } from '../../change/install/job.ts'
 import { asLazy, type FoundTarget } from '../../config/inventory/target.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
-import { rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
+import { rethrowIfFatal, ZkopsError } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { isLatest } from '../../support/point-in-time.ts'
 import { warn } from '../../support/warn.ts'
@@ -94,7 +94,7 @@ function saveNote({ added, source }: CreateResult): string {
 }
 
 function warnOfFailure(error: unknown): undefined {
-  rethrowIfUnexpected(error)
+  rethrowIfFatal(error)
   warnUnsaved((error as ZkopsError).message)
   return undefined
 }

@@ -11,7 +11,7 @@ import { epochOf } from '../../formats/zxid.ts'
 import { requireReachableAfterStop } from '../../hosts/survey/container.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { Refusal } from '../../support/change.ts'
-import { rethrowIfUnexpected, type ZkopsError } from '../../support/errors.ts'
+import { rethrowIfFatal, type ZkopsError } from '../../support/errors.ts'
 import { absentRefusal, contradictionRefusal, onlyCopyRefusal, siteRefusal } from './member-refusals.ts'
 import { type MemberSite, openSite } from './member-site.ts'
 import { restartEnv } from './verify.ts'
@@ -40,8 +40,7 @@ export async function openSites(work: ServerWork) {
   const failures = new Map<number, ZkopsError>()
   const tryOpen = (server: InventoryServer) =>
     openSite(server, work).catch((error) => {
-      // This rethrows an error that is not a failure of the member.
-      rethrowIfUnexpected(error)
+      rethrowIfFatal(error)
       failures.set(server.id, error)
       return undefined
     })

@@ -16,7 +16,7 @@ import { surveyHost } from '../../hosts/survey/survey.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
-import { nullOnFailure, rethrowIfUnexpected } from '../../support/errors.ts'
+import { nullUnlessFatal, rethrowIfFatal } from '../../support/errors.ts'
 import { LIMITS } from '../../support/plan-phrases.ts'
 import { checkOf } from '../member/verify.ts'
 import { judgeLoaded, type LoadEvidence } from './loaded.ts'
@@ -40,8 +40,7 @@ export interface Installation extends Placement {
 }
 
 function failureAsUnknown(error: Error): Comparison {
-  // This rethrows an error that is not a failure of the member.
-  rethrowIfUnexpected(error)
+  rethrowIfFatal(error)
   return unknown(error.message)
 }
 
@@ -121,7 +120,9 @@ export function treeCheck(
 
 /** Clients and later commands read /zookeeper/config, which may differ from the list that the server votes with. */
 async function servedList(member: RollMember, env: RestartEnv): Promise<Membership | null> {
-  const value = await withMemberSession(member, env, (session) => session.get('/zookeeper/config')).catch(nullOnFailure)
+  const value = await withMemberSession(member, env, (session) => session.get('/zookeeper/config')).catch(
+    nullUnlessFatal,
+  )
   return membershipOf(value?.toString().split('\n') ?? [], 'config-znode') ?? member.answer?.membership ?? null
 }
 

@@ -3,7 +3,7 @@
 import { type Phase, phase } from '../../change/install/job.ts'
 import { commandsText, type ServerWork, stillRuns, stopServer } from '../../change/install/servers.ts'
 import { onEach, sitesName } from '../../change/install/site.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import type { MemberSite } from './member-site.ts'
 
 /** Stops all servers. If one cannot be stopped, nothing has been changed, so those that ran are started again. */
@@ -31,6 +31,6 @@ export async function startAgain(sites: readonly MemberSite[], work: ServerWork)
   const start = async (site: MemberSite): Promise<void> => {
     if (!(await stillRuns(site, work))) await site.service?.start.run(work.signal)
   }
-  await onEach(ran, start).catch(nullOnFailure)
-  await work.movePods?.('start', ran).catch(nullOnFailure)
+  await onEach(ran, start).catch(nullUnlessFatal)
+  await work.movePods?.('start', ran).catch(nullUnlessFatal)
 }

@@ -12,7 +12,7 @@ import type { Election } from '../../ensemble/election.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { leaderCheck, OLDER_DATA } from '../../ensemble/start-order-report.ts'
 import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
-import { rethrowIfUnexpected } from '../../support/errors.ts'
+import { rethrowIfFatal } from '../../support/errors.ts'
 import { openCopy } from './copy.ts'
 import { leftStoppedCheck, SERVES, stoppedChecks } from './course.ts'
 import { replanRefusal } from './course-refusals.ts'
@@ -72,8 +72,7 @@ export class MemberExecution {
       const view = await startMember(env.member, await env.observer.poll(), [], this.work)
       return await verifyMember(request.id, rehearsed, { view, baseline }, env)
     } catch (error) {
-      // This call rethrows unexpected errors. An ordinary failure becomes a failed check.
-      rethrowIfUnexpected(error)
+      rethrowIfFatal(error)
       return [{ check: SERVES, ok: false, detail: (error as Error).message }]
     }
   }

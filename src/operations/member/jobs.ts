@@ -10,7 +10,7 @@ import { fetchBundle } from '../../input/member/bundles.ts'
 import { unreadable } from '../../input/member/remote-files.ts'
 import { NEEDS_ROOT } from '../../support/advice.ts'
 import { emptyPlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
-import { nullOnFailure, ZkopsError } from '../../support/errors.ts'
+import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { unfinishedBundles } from '../data/doctor/checks/unfinished.ts'
 import { examine } from '../data/doctor/examine.ts'
 import { repairCommand } from '../data/doctor/remedies/remedy.ts'
@@ -113,7 +113,7 @@ async function withPeers(options: RepairOptions, ownId: number): Promise<RepairO
     return existsSync(location.logs) ? location.logs : null
   }
   const others = live.target.servers.filter(({ id }) => id !== ownId)
-  const logs = await Promise.all(others.map(({ id }) => logsOf(id).catch(nullOnFailure)))
+  const logs = await Promise.all(others.map(({ id }) => logsOf(id).catch(nullUnlessFatal)))
   return { ...options, peers: [...options.peers, ...logs.filter((path) => path !== null)] }
 }
 

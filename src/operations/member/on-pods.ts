@@ -14,7 +14,7 @@ import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { holdLines, podNamesOf } from '../../net/platform/pod-hold.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { type Change, type ChangeResult, type Check, type PlanResult, withNotes } from '../../support/change.ts'
-import { isKind, nullOnFailure, rethrowIfUnexpected, ZkopsError } from '../../support/errors.ts'
+import { isKind, nullUnlessFatal, rethrowIfFatal, ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { type HoldWork, planFirstHold } from './first-hold.ts'
 import type { JobChange } from './rehearse.ts'
@@ -64,9 +64,8 @@ export async function changeOnPodsWithin(
 ): Promise<Result> {
   const { id, hold, starts = true } = request
   // Without --hold, a failed lookup is ignored, because the planner may need no access to the StatefulSet.
-  // `nullOnFailure` returns null for an ordinary failure, and rethrows any other error.
   const ignoreUnlessHolding = (error: unknown) =>
-    hold ? Promise.reject(withPermissionsHint(error)) : nullOnFailure(error)
+    hold ? Promise.reject(withPermissionsHint(error)) : nullUnlessFatal(error)
   const target = request.live?.target
   const ids = target?.servers.map((server) => server.id).filter((serverId) => id === undefined || serverId === id) ?? []
   if (target === undefined || ids.length === 0) return planAndApply(dialog.change)
@@ -82,7 +81,7 @@ export async function changeOnPodsWithin(
 
   for (const set of statefulSets) await forgetEndedHold(set, target)
   const result = await changeWithHoldIfNeeded(statefulSets, work, dialog, planAndApply).catch(async (error) => {
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     await showManualSteps({ lacksHold: false }, work, dialog)
     throw error
   })
@@ -126,8 +125,8 @@ async function holdThenChange(
   const holdResult = await dialog.change(firstHold)
   if (!wasApplied(holdResult) || holdResult.outcome !== 'done') return holdResult
   const result = await planAndApply(dialog.change).catch(async (error) => {
-    rethrowIfUnexpected(error)
-    await releaseUnchanged(work, { verifies: false }).catch(nullOnFailure)
+    rethrowIfFatal(error)
+    await releaseUnchanged(work, { verifies: false }).catch(nullUnlessFatal)
     throw error
   })
   const isComplete = wasApplied(result) && (result.outcome === 'done' || result.outcome === 'nothing')
@@ -155,7 +154,7 @@ async function showManualSteps(
     dialog.showCommands(title, lines)
     notes.push(`${title} ${lines.join(' && ')}`)
   }
-  for (const set of (await memberSets(work.ids, work).catch(nullOnFailure)) ?? []) {
+  for (const set of (await memberSets(work.ids, work).catch(nullUnlessFatal)) ?? []) {
     const pods = podsOf(set, work.ids)
     const podNames = podNamesOf(pods)
     if (lacksHold) {

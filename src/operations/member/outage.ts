@@ -3,7 +3,7 @@
 import { type MemberStep, shownSteps } from '../../change/member/steps.ts'
 import { canElect, type Election, lastZxidOf, latestFirst, withStarted } from '../../ensemble/election.ts'
 import { type Applied, type Check, makePlan, type Plan, refusedPreview, withNotes } from '../../support/change.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { dataReader } from '../data/data-reader.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
@@ -88,7 +88,7 @@ async function neededMembers(
   const notes: string[] = []
   for (const { id } of candidates) {
     if (canElect(election)) break
-    const prepared = await prepareMember(job, { ...request, id }).catch(nullOnFailure)
+    const prepared = await prepareMember(job, { ...request, id }).catch(nullUnlessFatal)
     const voter = prepared && startingMember(prepared)
     if (!voter?.needsStart || voter.draft.situation.consent !== null) {
       const why = prepared === null ? undefined : changeOf(prepared, []).refused?.why

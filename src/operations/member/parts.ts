@@ -1,6 +1,6 @@
 /* Applies a plan that consists of several changes. The same command continues it after an interruption. */
 import { type Applied, NOTHING_APPLIED } from '../../support/change.ts'
-import { rethrowIfUnexpected } from '../../support/errors.ts'
+import { rethrowIfFatal } from '../../support/errors.ts'
 
 export interface Part {
   /** The number of the plan's steps that this part completes. */
@@ -22,7 +22,7 @@ export async function applyParts(parts: readonly Part[], hint: string): Promise<
   for (const part of parts) {
     const result = await part.apply().catch((error): Applied => {
       if (results.length === 0) throw error
-      rethrowIfUnexpected(error)
+      rethrowIfFatal(error)
       return { ...NOTHING_APPLIED, stopped: { code: error.code, why: error.message, hint } }
     })
     results.push(result)

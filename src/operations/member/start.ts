@@ -21,7 +21,7 @@ import { judgeStart } from '../../ensemble/start-order.ts'
 import { electionNotes, lossOf, startOrderRefusal } from '../../ensemble/start-order-report.ts'
 import { minOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
-import { rethrowIfUnexpected } from '../../support/errors.ts'
+import { rethrowIfFatal } from '../../support/errors.ts'
 import { uncheckedNote } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import type { MemberReading } from '../data/data-reader.ts'
@@ -70,7 +70,7 @@ async function ownData(copy: RehearsedJob['copy'], env: MemberEnv): Promise<Elec
     const data = await storedDataOf(copy.location, env)
     return { ...data, lastZxid: minOf(data.lastZxid, data.loadedZxid) }
   } catch (error) {
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     return (error as Error).message
   }
 }
@@ -107,7 +107,7 @@ export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: 
       writes = await writesNotOn(leader, tree, found.target, work)
     }
   } catch (error) {
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     notes.push(uncheckedNote(`whether the leader has the writes of ${member.name}`, (error as Error).message))
   }
 

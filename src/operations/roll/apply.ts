@@ -25,7 +25,7 @@ import { selectingFlags } from '../../config/inventory/target.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import { maintenanceOf } from '../../ensemble/state/find-window.ts'
 import { clock } from '../../support/clock.ts'
-import { nullOnFailure } from '../../support/errors.ts'
+import { nullUnlessFatal } from '../../support/errors.ts'
 import { handleFailure } from './failure/failure.ts'
 import { checksAfterStop } from './failure/quorum-after-stop.ts'
 import { RestartQueue } from './restart-queue.ts'
@@ -106,7 +106,7 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
 async function runClosingSteps({ kind, steps }: RollWork, journal: OpenJournal): Promise<number> {
   let completed = 0
   for (const { action, run } of kind.closing ?? []) {
-    const result = await run().catch(nullOnFailure)
+    const result = await run().catch(nullUnlessFatal)
     if (result === null) break
     completed++
     await journal.step('done', steps.length + completed, action)

@@ -5,7 +5,7 @@ import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import type { Member } from '../../../config/member.ts'
 import type { GeneratedValue, MemberPaths } from '../../../config/profiles/generated-value.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'
-import { attemptUnless, nullOnFailure, ZkopsError } from '../../../support/errors.ts'
+import { attemptUnless, nullUnlessFatal, ZkopsError } from '../../../support/errors.ts'
 import type { GenerateOptions } from './generate.ts'
 import { checkedPath } from './options.ts'
 
@@ -47,7 +47,7 @@ async function adoptableConfig(
   const { surveyHost } = await import('../../../hosts/survey/survey.ts')
   const { isUnknownStart, nextStartOf } = await import('../../../hosts/survey/next-start.ts')
   const port = server.ports.client ?? server.ports.secure
-  const response = await surveyHost(server, { signal, port, timeoutMs: TIMEOUT_MS }).catch(nullOnFailure)
+  const response = await surveyHost(server, { signal, port, timeoutMs: TIMEOUT_MS }).catch(nullUnlessFatal)
   const survey = response?.survey
   const nextStart = nextStartOf(server.id, survey)
   if (isUnknownStart(nextStart) || !survey?.dataDir?.dataFiles?.length) return undefined

@@ -7,15 +7,14 @@ import { type ActionMember, memberActions } from '../../../ensemble/member-actio
 import { observeFound } from '../../../ensemble/observe-target.ts'
 import { locateMember } from '../../../hosts/survey/locate.ts'
 import type { Survey } from '../../../hosts/survey/model.ts'
-import { nullOnFailure, rethrowIfUnexpected } from '../../../support/errors.ts'
+import { nullUnlessFatal, rethrowIfFatal } from '../../../support/errors.ts'
 import type { Failure, JobReadiness, Remedies, TriedMember } from './job-needs.ts'
 import { isFailure, judgeJobs } from './job-needs.ts'
 
 const HOST_TIMEOUT_MS = 30_000
 
 function failureOf(error: Error): Failure {
-  // This rethrows an error that must end the command.
-  rethrowIfUnexpected(error)
+  rethrowIfFatal(error)
   return error.message
 }
 
@@ -45,7 +44,7 @@ export async function tryJobs(
   const attempts = entry.servers.map(async (server, i): Promise<TriedMember> => {
     const host = await surveyOf(server, remedies, signal)
     // This detects the supervisor, such as systemd, that `actions.supervisor` then returns.
-    if (!isFailure(host)) await actions.observe([members[i]!], signal).catch(nullOnFailure)
+    if (!isFailure(host)) await actions.observe([members[i]!], signal).catch(nullUnlessFatal)
     return { server, portProblem: portProblem(server), host, supervisor: actions.supervisor(members[i]!) }
   })
   const hasLogin = !isFailure(target) && (target.auth !== null || target.sasl !== undefined)

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import { childPath } from '../../../support/znode-path.ts'
 import { canaryName, type ParentCleanup, removeLeftOvers, removeParent } from './parent.ts'
 import { openTrial, runTrial, type Trial, type TrialOptions, type TrialPlan, type TrialResult } from './trial.ts'
@@ -47,7 +47,8 @@ export async function runTrialsAndCleanUp(trials: readonly Trial[], plan: Omit<T
   if (connectedTrials.length === 0) {
     return { results: trials.map(withoutRounds), removedCount: 0, parentCleanup: 'gone' }
   }
-  const removedCount = (await removeLeftOvers(connectedTrials[0]!.held!.session, plan.parent).catch(nullOnFailure)) ?? 0
+  const removedCount =
+    (await removeLeftOvers(connectedTrials[0]!.held!.session, plan.parent).catch(nullUnlessFatal)) ?? 0
   const runId = randomBytes(RUN_ID_BYTES).toString('hex')
   const results = await Promise.all(
     trials.map((trial) => {
@@ -67,7 +68,7 @@ async function cleanUpParent(trials: readonly Trial[], parent: TrialPlan['parent
     .filter(({ held: openSession }) => openSession !== null)
     .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))
   for (const { held: openSession } of successfulFirst.slice(0, MAX_CLEANUP_ATTEMPTS)) {
-    const cleanup = await removeParent(openSession!.session, parent).catch(nullOnFailure)
+    const cleanup = await removeParent(openSession!.session, parent).catch(nullUnlessFatal)
     if (cleanup !== null) return cleanup
   }
   return 'unknown'

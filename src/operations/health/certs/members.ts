@@ -15,7 +15,7 @@ import { readStores, remoteHost } from '../../../ensemble/security/stores.ts'
 import { isLocalHost, type MemberHost } from '../../../hosts/member-host.ts'
 import { isUnknownStart } from '../../../hosts/survey/next-start.ts'
 import { surveyHost, surveyOrFailure } from '../../../hosts/survey/survey.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { localReadAccess } from '../../config/server-view.ts'
 import { configsOf, type MemberFiles, type UnreadMember } from './sources.ts'
@@ -79,7 +79,7 @@ function serversToSurvey({ target }: FoundTarget, localConfigs: readonly Member[
 }
 
 async function queryVersion(foundTarget: FoundTarget, signal: AbortSignal): Promise<string | null> {
-  const observation = await observeFound(foundTarget, { signal }).catch(nullOnFailure)
+  const observation = await observeFound(foundTarget, { signal }).catch(nullUnlessFatal)
   return observation?.overview.members.map(({ answer }) => answer?.version).find(Boolean) ?? null
 }
 

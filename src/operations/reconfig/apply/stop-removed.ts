@@ -13,7 +13,7 @@ import { observeMember } from '../../../net/observe/member.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import type { Applied, Check, Stopped } from '../../../support/change.ts'
 import { clock, pollUntil } from '../../../support/clock.ts'
-import { isCode, nullOnFailure, ZkopsError } from '../../../support/errors.ts'
+import { isCode, nullUnlessFatal, ZkopsError } from '../../../support/errors.ts'
 import type { EnsembleObservation } from '../observe/observe.ts'
 import { safeToStop } from '../verify/verify.ts'
 import type { Stop } from './stop-plan.ts'
@@ -99,7 +99,7 @@ async function verifyStopped(
     const member = await observeMember(address, { ...seen.sessions.access, signal })
     return hasStopped({
       responds: async () => member.answer !== null,
-      sighting: async () => (await supervisor.sighting(signal).catch(nullOnFailure)) ?? undefined,
+      sighting: async () => (await supervisor.sighting(signal).catch(nullUnlessFatal)) ?? undefined,
       // A replacement or a proxy may have the port, so an open port would not show that this server runs.
       isPortOpen: async () => (isUnreached(member) ? null : false),
     })

@@ -6,7 +6,7 @@ import { memberHost } from '../../../hosts/member-host.ts'
 import { configPathOf } from '../../../hosts/survey/locate.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 
 /** Where the chart or operator of each image has its replica count. */
 const REPLICA_SETTINGS: Readonly<Record<string, string>> = {
@@ -23,9 +23,9 @@ const GENERATED_SOURCE = /^\/zkops\//
 /** Asks one pod after the other until one answers. Null unless the members are pods of such a chart. */
 export async function findChartRefusal({ servers }: Target, signal: AbortSignal): Promise<Refusal | null> {
   for (const server of servers.filter((candidate) => containerOf(candidate)?.tool === 'kubectl')) {
-    const config = await configPathOf(server, signal).catch(nullOnFailure)
+    const config = await configPathOf(server, signal).catch(nullUnlessFatal)
     if (!config) continue
-    const output = await memberHost(server.exec, server, signal).run(factsScript(config)).catch(nullOnFailure)
+    const output = await memberHost(server.exec, server, signal).run(factsScript(config)).catch(nullUnlessFatal)
     if (output !== null) return chartRefusal(output.stdout.toString())
   }
   return null

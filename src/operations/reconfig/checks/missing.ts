@@ -2,7 +2,7 @@
 
 import { configDirectoryCommand } from '../../../ensemble/preflight/config-directory.ts'
 import { locateMember } from '../../../hosts/survey/locate.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import type { EnsembleObservation } from '../observe/observe.ts'
 import { additionSteps } from './addition-steps.ts'
 import { checkAuthorization } from './authorised.ts'
@@ -20,7 +20,7 @@ export async function missingForAddition(
   const isEnabled = access.committed !== null && code !== 'refused.reconfig-disabled'
   const located = await Promise.all(
     target.servers.map((server) =>
-      server.exec === null ? null : locateMember(server, { signal }).catch(nullOnFailure),
+      server.exec === null ? null : locateMember(server, { signal }).catch(nullUnlessFatal),
     ),
   )
   const surveys = located.flatMap((member) => member?.survey ?? [])

@@ -12,7 +12,7 @@ import { memberHost } from '../../../hosts/member-host.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import type { Executor } from '../../../net/remote/command.ts'
 import type { ParsedMembership } from '../../../quorum/membership.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import { listedExecutor } from '../host-access.ts'
 import type { EnsembleObservation, JoinerObservation } from '../observe/observe.ts'
 import type { PreCheck } from './check-result.ts'
@@ -152,6 +152,6 @@ function endpointsText({ addresses }: ServerLine, port: 'election' | 'quorum'): 
 
 async function readConfig(executor: Executor | null, signal: AbortSignal): Promise<Uint8Array | null> {
   if (executor?.config == null) return null
-  const bytes = await memberHost(executor.exec, executor, signal).read(executor.config).catch(nullOnFailure)
+  const bytes = await memberHost(executor.exec, executor, signal).read(executor.config).catch(nullUnlessFatal)
   return bytes === 'missing' || bytes === 'denied' ? null : bytes
 }

@@ -6,7 +6,7 @@ import type { ServerWork } from '../../../change/install/servers.ts'
 import { onEach, siteName } from '../../../change/install/site.ts'
 import type { LiveContext } from '../../../ensemble/session.ts'
 import type { Check } from '../../../support/change.ts'
-import { nullOnFailure, rethrowIfUnexpected } from '../../../support/errors.ts'
+import { nullUnlessFatal, rethrowIfFatal } from '../../../support/errors.ts'
 import type { InstallPaths } from '../../config/generate/service.ts'
 import { type InstallOptions, serverWork, siteOf } from '../../install/hosts.ts'
 import { retire } from '../../install/steps.ts'
@@ -28,7 +28,7 @@ export async function abortJoining(
     (entry) => entry.event === 'begin' && requestNumbers(journal).includes(entry.step),
   )
   const seen = await observeForChange(options.live, context).catch((error) =>
-    hasRequested ? Promise.reject(error) : nullOnFailure(error),
+    hasRequested ? Promise.reject(error) : nullUnlessFatal(error),
   )
   // If the membership is unknown, a joiner counts as a member once a request may have added it, and is left running.
   const isMember = ({ id }: { readonly id: number }): boolean =>
@@ -49,8 +49,7 @@ async function retireJoiner(joiner: InstallPaths, work: ServerWork): Promise<Che
     await retire(site, site.unit, work)
     return { check, ok: true, detail: `it is disabled, and any data is in ${UNDO_DIRECTORY}` }
   } catch (error) {
-    // This rethrows an error that is not a failure of the host.
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     return {
       check,
       ok: false,

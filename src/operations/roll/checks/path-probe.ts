@@ -8,7 +8,7 @@ import { executorOf, probePaths } from '../../../ensemble/network/paths.ts'
 import { addressChanges } from '../../../ensemble/preflight/server-lists.ts'
 import { predatesConfig } from '../../../hosts/survey/next-start.ts'
 import type { Membership } from '../../../net/observe/membership.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import { readConfig } from '../drafts/member-config.ts'
 import type { Surveys } from '../members/member-facts.ts'
 import { deployedList } from '../members/server-lists.ts'
@@ -97,7 +97,7 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
     addressesOf,
     hasChanged: (serverId) => mayHaveUntriedEntries && (changedKeys?.includes(`server.${serverId}`) ?? true),
     nextConfig: async () =>
-      roll.kind.phases.at(-1)?.newConfig?.(member) ?? readConfig(member, roll).catch(nullOnFailure),
+      roll.kind.phases.at(-1)?.newConfig?.(member) ?? readConfig(member, roll).catch(nullUnlessFatal),
   }
 }
 

@@ -12,7 +12,7 @@ import { nameList } from '../../../ensemble/network/model.ts'
 import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
 import { addressChanges } from '../../../ensemble/preflight/server-lists.ts'
 import { isUnknownStart, predatesConfig } from '../../../hosts/survey/next-start.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
 import { rollFinding } from '../findings.ts'
@@ -104,7 +104,7 @@ async function pendingSystemProperties(
   )
   if (propertySettings.length === 0) return []
   const access = { ...(await accessOf(found.target)), signal }
-  const properties = await reportedProperties(member, access).catch(nullOnFailure)
+  const properties = await reportedProperties(member, access).catch(nullUnlessFatal)
   if (properties === null) return []
   return propertySettings.flatMap(({ key, value }) => {
     const running = properties[`zookeeper.${key}`]?.toString() ?? null

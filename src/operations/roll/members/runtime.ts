@@ -15,7 +15,7 @@ import { queryAdmin } from '../../../net/admin/admin-server.ts'
 import { environmentValue } from '../../../net/observe/query.ts'
 import type { Executor } from '../../../net/remote/command.ts'
 import { installedJavaMajor } from '../../../sandbox/programs.ts'
-import { nullOnFailure } from '../../../support/errors.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import { javaMajor } from '../../../support/java-version.ts'
 import type { RollEnv } from '../work.ts'
 
@@ -51,8 +51,8 @@ async function inspectRuntime(
   env: RollEnv,
 ): Promise<MemberRuntime> {
   const [survey, adminProperties, reportedJavaVersion] = await Promise.all([
-    surveyOf(member, env).catch(nullOnFailure),
-    reportedProperties(member, access).catch(nullOnFailure),
+    surveyOf(member, env).catch(nullUnlessFatal),
+    reportedProperties(member, access).catch(nullUnlessFatal),
     environmentValue('java.version', member, access),
   ])
   const configBytes =

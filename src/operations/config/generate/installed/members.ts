@@ -9,7 +9,7 @@ import { isUnknownStart, nextStartOf } from '../../../../hosts/survey/next-start
 import { surveyHost } from '../../../../hosts/survey/survey.ts'
 import { containerOf } from '../../../../net/platform/container.ts'
 import { NEEDS_HOSTS } from '../../../../support/advice.ts'
-import { rethrowIfUnexpected, ZkopsError } from '../../../../support/errors.ts'
+import { rethrowIfFatal, ZkopsError } from '../../../../support/errors.ts'
 import { call } from '../../../../support/shell-words.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import { checkedPath } from '../options.ts'
@@ -40,7 +40,7 @@ export async function readMember(
   try {
     return await readHost(server, repository, signal)
   } catch (error) {
-    rethrowIfUnexpected(error)
+    rethrowIfFatal(error)
     return { server, error: error as ZkopsError }
   }
 }
