@@ -18,9 +18,10 @@ export const OTHER_FINDINGS = {
     source: 'zkops help configurations',
   },
   'config.release-inferred': {
-    summary: 'The rules of a newer release line than the default were applied.',
-    cause: 'No release was specified, and the file has a key that only that release line reads.',
-    evidence: 'The key.',
+    summary: 'The release is unknown, so the rules of an assumed release line were applied.',
+    cause:
+      'No release was specified or reported. The default applies, unless the file has a key of a newer release line.',
+    evidence: 'That key, if there is one.',
     remedy: 'Pass the release of the servers with --zookeeper.',
     source: 'zkops config lint',
   },

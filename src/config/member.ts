@@ -100,7 +100,7 @@ export function isNetty(member: Member): boolean {
   return settingOf(member, 'serverCnxnFactory')?.value.endsWith('NettyServerCnxnFactory') === true
 }
 
-export function memberId(member: Member): bigint | null {
+export function memberId(member: Pick<Member, 'myid'>): bigint | null {
   return member.myid.state === 'id' ? member.myid.id : null
 }
 

@@ -2,11 +2,14 @@
 
 import { type EffectiveValue, effectiveValues } from '../../config/effective.ts'
 import { asLazy } from '../../config/inventory/target.ts'
-import { assumeRelease } from '../../config/newer-release.ts'
-import { releaseFor } from '../../config/release.ts'
+import { type Member, memberId } from '../../config/member.ts'
+import { type AssumedRelease, assumeRelease } from '../../config/newer-release.ts'
+import { assumedVersions, DEFAULT_RELEASE_LINE, nearestRelease, releaseFor } from '../../config/release.ts'
+import { placeOf } from '../../ensemble/member-status.ts'
+import { observeFound } from '../../ensemble/observe-target.ts'
 import { suggestionFor } from '../../support/did-you-mean.ts'
-import { isKind, ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { isKind, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
+import { type Finding, makeFinding } from '../../support/finding.ts'
 import { memberConfigs } from '../config/member-configs.ts'
 import { type MetricsOptions, nameFilter } from './metrics.ts'
 
@@ -30,13 +33,38 @@ export async function memberSettings(
   })
   if (configs instanceof ZkopsError) return configs
 
-  const release = releaseFor(assumeRelease(configs.zookeeper ?? undefined).zookeeper)
-  const files = configs.read.map(({ member }) => ({
-    file: member.file,
-    zookeeper: release.name,
-    values: selectSettings(effectiveValues(member, release), patterns),
+  const observed = await observeFound(live, { signal }).catch(nullUnlessFatal)
+  const reported = (observed?.overview.members ?? []).map((member) => ({
+    id: placeOf(member).id,
+    version: member.answer?.version ?? null,
   }))
-  return { files, findings: configs.findings }
+  const assumed = configs.read.map(({ member }) => ({ member, ...releaseOfFile(member, reported, configs.zookeeper) }))
+  const files = assumed.map(({ member, zookeeper }) => {
+    const release = releaseFor(zookeeper)
+    return {
+      file: member.file,
+      zookeeper: release.name,
+      values: selectSettings(effectiveValues(member, release), patterns),
+    }
+  })
+  return { files, findings: [...configs.findings, ...assumed.flatMap(({ findings }) => findings)] }
+}
+
+/** The release that reads a member's file, on which the defaults depend. A finding says so if it is unknown. */
+export function releaseOfFile(
+  member: Pick<Member, 'file' | 'myid'>,
+  reported: readonly { readonly id: number | null; readonly version: string | null }[],
+  inventoryVersion: string | null,
+): AssumedRelease {
+  const own = reported.find(({ id }) => id !== null && BigInt(id) === memberId(member))
+  const versions = assumedVersions(own?.version, inventoryVersion, () => reported.map(({ version }) => version))
+  const known = versions.find((version) => nearestRelease(version ?? '') !== undefined)
+  if (known != null) return assumeRelease(known)
+
+  const message = `the defaults of ${DEFAULT_RELEASE_LINE} are shown, because no server reported its release`
+  const remedy = 'To see how another release reads the file, run "zkops config explain" with the file and --zookeeper.'
+  const finding = makeFinding('config.release-inferred', 'info', message, { file: member.file, remedy })
+  return { zookeeper: undefined, findings: [finding] }
 }
 
 /** A pattern that is the whole name of a setting selects only that one. Throws `usage.unknown-key`. */
