@@ -14,7 +14,10 @@ export function markerOf({ ordered, start }: Tokens.List, index: number): string
   return ordered ? `${Number(start) + index}.` : '-'
 }
 
-/** The name that `zkops help` uses for a link target, if that is another page of the manual. */
+/**
+ * The name that `zkops help` uses for a link target, if that is another page of the manual. Files with a name in
+ * capitals, such as SECURITY.md, are only in the repository.
+ */
 export function pageOf(target: string): string | undefined {
-  return /^(?!https?:)(?:.*\/)?([\w-]+)\.md(#.*)?$/.exec(target)?.[1]
+  return /^(?!https?:)(?:.*\/)?([a-z\d-]+)\.md(#.*)?$/.exec(target)?.[1]
 }

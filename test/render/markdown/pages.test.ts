@@ -26,6 +26,10 @@ test('renders a page for the terminal', () => {
   ])
 })
 
+test('a link to a file outside the manual shows its path, and no help command', () => {
+  expect(pageText('[the method](../test/README.md)', { width: 80, style })).toBe('the method (../test/README.md)\n')
+})
+
 test('text wraps by display width', () => {
   const word = '語'.repeat(12)
   expect(pageText(`${word} ${word}`, { width: 40, style })).toBe(`${word}\n${word}\n`)
