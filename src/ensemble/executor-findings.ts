@@ -7,7 +7,7 @@ export const EXECUTOR_FINDINGS = {
     evidence: 'The member, and what prevented the check.',
     remedy:
       'Review the commands in the plan. Commands that run through exec are verified if it can read myid in dataDir.',
-    source: 'zkops help roll',
+    source: 'zkops help hosts',
   },
 } satisfies FindingCatalogue
 

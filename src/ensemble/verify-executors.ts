@@ -1,4 +1,4 @@
-/* Decides whether the commands of a change will reach the members that they are meant for (docs/roll.md). */
+/* Decides whether the commands of a change will reach the members that they are meant for (docs/hosts.md). */
 
 import { memberCommand } from '../net/remote/command.ts'
 import { podCommandOf } from '../net/remote/kubectl.ts'

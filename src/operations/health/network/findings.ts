@@ -86,14 +86,14 @@ export const NETWORK_FINDINGS = {
     evidence: 'The member and the error output.',
     remedy:
       'Check that the host of the member can be reached. Install bash and timeout, or an nc that supports -z, on the member.',
-    source: 'the exec command in the inventory',
+    source: 'zkops help hosts',
   },
   'network.here-only': {
     summary: 'Ports were tested only from this machine, not between members.',
-    cause: 'No member has an exec command in zkops.yaml, or the test was restricted to this machine.',
+    cause: 'zkops has no access to the host of any member, or the test was restricted to this machine.',
     evidence: 'The hosts from which ports were tested.',
     remedy: `So that each member tests the others, ${GET_HOSTS}.`,
-    source: 'zkops help inventory',
+    source: 'zkops help hosts',
   },
   'network.not-checked': {
     summary: 'The connections from some members were not tested.',
