@@ -39,7 +39,8 @@ export const UPGRADE_FINDINGS = {
   },
   'roll.upgrade-multi': {
     summary: 'While releases are mixed, members can apply one transaction differently.',
-    cause: 'A newer leader accepts create2 in a multi, but an older follower applies only the operations before it.',
+    cause:
+      'A newer leader accepts create2 in a multi, but an older follower applies only the operations before it. Releases before 3.7.2 and 3.8.2 skip the rest of such a multi, also when they replay a log.',
     evidence: 'The releases.',
     remedy:
       'Upgrade the leader last, as planned. If the leader changes during the upgrade, finish it promptly, then compare the data with "zkops ensemble divergence".',

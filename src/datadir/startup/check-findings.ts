@@ -23,7 +23,8 @@ export const CHECK_FINDINGS = {
   'data.heap': {
     summary: 'The Java heap is too small for the data tree.',
     cause: 'The tree has grown, or -Xmx was lowered. A server keeps every znode in memory.',
-    evidence: 'The heap size and the estimated size of the tree: paths, values and about 350 bytes per znode.',
+    evidence:
+      'The heap size and the estimated size of the tree: paths, values and about 350 bytes per znode. The doctor exempts the warning from its exit code if the heap size is unknown.',
     remedy:
       'Raise -Xmx to at least twice the size of the tree. Otherwise find the largest subtrees with zkops snapshot du, and empty them with zkops snapshot build --empty.',
     source: 'DataTree.deserialize, "java.lang.OutOfMemoryError: Java heap space"',
@@ -52,7 +53,8 @@ export const CHECK_FINDINGS = {
   },
   'data.record-oversized': {
     summary: 'An intact log record is longer than the server reads.',
-    cause: 'jute.maxbuffer was lowered, or a session with many ephemeral znodes ended.',
+    cause:
+      'jute.maxbuffer was lowered, or a session with many ephemeral znodes ended. The limit is jute.maxbuffer plus its extra size, or before 3.5.7 plus 1024 bytes.',
     evidence: 'The type, session, first path and size of the record, and the size of the longest record.',
     remedy: 'Start all members with a jute.maxbuffer that covers the longest record. Do not truncate the log.',
     source: 'BinaryInputArchive.checkLength, "Unreasonable length"; ZOOKEEPER-4306',

@@ -37,7 +37,8 @@ export const DATA_FINDINGS = {
   'data.disk-full': {
     summary: 'The disk has no space for the transaction log, or for the snapshot that is written at startup.',
     cause: 'Unrelated files, logs that are never purged, or a disk quota.',
-    evidence: 'The free space and the size of the tree, or "No space left on device" in the log.',
+    evidence:
+      'The free space and the size of the tree, or "No space left on device" in the log. The doctor exempts the warning from its exit code if a start has space, but less than 1 MiB is free.',
     remedy: 'Free space outside version-2. Delete data files only with zkops data purge; never delete individual logs.',
     source: 'ZooKeeperServer.takeSnapshot terminates the process (exit code 10)',
   },
@@ -45,7 +46,8 @@ export const DATA_FINDINGS = {
     summary: 'Data files are in a directory that the server does not read.',
     cause:
       'Files were restored next to version-2, one version-2 was copied into another, or dataDir points to the parent directory.',
-    evidence: 'The directory and the highest zxid in its file names.',
+    evidence:
+      'The directory and the highest zxid in its file names. The doctor exempts the warning from its exit code if you inspect a copy of version-2.',
     remedy:
       'Do not start the server: it would begin a new history. First move the files into place with zkops data repair.',
     source: 'FileTxnSnapLog reads version-2 in dataDir and dataLogDir',
@@ -54,20 +56,23 @@ export const DATA_FINDINGS = {
     summary: 'The server would start with an empty database.',
     cause:
       'An unmounted disk, a wrong dataDir, a directory that cannot be listed, or a damaged snapshot and no other data.',
-    evidence: 'No usable snapshot and no transaction log were found.',
+    evidence:
+      'No usable snapshot and no transaction log were found. The doctor exempts the warning from its exit code, because the server may be new or emptied for a resync. An empty directory without myid or a zoo.cfg gets no verdict.',
     remedy: 'Check that this is the right directory. Start an ensemble member with zookeeper.db.autocreate=false.',
     source: 'FileTxnSnapLog.restore',
   },
   'data.epoch-accepted': {
     summary: 'acceptedEpoch is lower than currentEpoch.',
-    cause: 'A manual edit, or a file restored from an older copy.',
+    cause:
+      'A manual edit, or a file restored from an older copy. Before 3.4.7 and 3.5.2, the message of the server swaps the two epochs.',
     evidence: 'Both values.',
     remedy: 'Run zkops epoch repair. The command raises acceptedEpoch if another member confirms currentEpoch.',
     source: 'QuorumPeer.loadDataBase, "The accepted epoch, … is less than the current epoch"',
   },
   'data.epoch-behind': {
     summary: 'currentEpoch is lower than the epoch of the last transaction.',
-    cause: 'A crash between writing the snapshot and writing the epoch file, or a log from another ensemble.',
+    cause:
+      'A crash between writing the snapshot and writing the epoch file, or a log from another ensemble. From 3.5.10, 3.6.3 and 3.7.1 on, a server uses currentEpoch.tmp instead if that exists.',
     evidence: 'The epoch of the last zxid and the value in the file.',
     remedy: 'If the data is correct, run zkops epoch repair to write the epoch of the last zxid.',
     source: 'QuorumPeer.loadDataBase, "The current epoch, … is older than the last zxid"',
@@ -104,7 +109,8 @@ export const DATA_FINDINGS = {
   },
   'data.mixed': {
     summary: 'Transaction logs or snapshots are in the wrong directory.',
-    cause: 'dataLogDir was added or changed, or the two directories were swapped.',
+    cause:
+      'dataLogDir was added or changed, or the two directories were swapped. Releases before 3.4.12 and 3.5.4 serve without these files; later ones refuse to start. A member of 3.4.11 swaps the two directories itself.',
     evidence: 'The directory.',
     remedy: 'Move the logs to dataLogDir and the snapshots to dataDir with zkops data repair.',
     source: 'FileTxnSnapLog.checkLogDir, checkSnapDir; ZOOKEEPER-2967',
@@ -113,7 +119,8 @@ export const DATA_FINDINGS = {
     summary: 'A snapshot exists, but no transaction log.',
     cause:
       'The logs were deleted, the dataLogDir disk is not mounted, or dataLogDir is unset or wrong. This is normal after a snapshot sync with no later writes, and after a repair that left a single snapshot.',
-    evidence: 'The log directory and the zxid of the snapshot.',
+    evidence:
+      'The log directory and the zxid of the snapshot. The doctor exempts the warning from its exit code after a snapshot sync, after a repair that quarantined the last log, or if the snapshot is the only one, as after snapshot build. Otherwise this is an error with an unknown loss.',
     remedy:
       'Find the logs before starting the server: mount their disk, or set dataLogDir to their directory. If they are lost, resync a member of an ensemble with zkops data repair --remedy data.resync. For an only server, restore a backup (zkops help restore), or start from the snapshot, which loses every write after the snapshot.',
     source: 'FileTxnSnapLog.restore replays only the logs that it finds',
@@ -121,7 +128,7 @@ export const DATA_FINDINGS = {
   'data.no-snapshot': {
     summary: 'Transaction logs exist, but no usable snapshot.',
     cause:
-      'The snapshots were deleted, truncated or are unreadable, or the data is from 3.4, which writes no initial snapshot.',
+      'The snapshots were deleted, truncated or are unreadable, or the data is from 3.4, which writes no initial snapshot. Releases before 3.5.3 replay the logs; later ones refuse to start. With snapshot.trust.empty, 3.5.5 still refuses, 3.5.6 serves an empty tree, and 3.5.7 and later replay the logs.',
     evidence: 'The files that were found and the first zxid in the logs.',
     remedy:
       'Find the cause first. If the logs begin with the first transaction, run zkops data seed. snapshot.trust.empty loses everything before the first log.',
@@ -137,7 +144,8 @@ export const DATA_FINDINGS = {
   },
   'data.not-writable': {
     summary: 'The server cannot write to its data directory, or to a file that a start overwrites.',
-    cause: 'A start or a copy as root has left files with the wrong owner, or the file system is read-only.',
+    cause:
+      'A start or a copy as root has left files with the wrong owner, or the file system is read-only. Releases before 3.4.10 and 3.5.3 load the data of a directory that is not writable; later ones refuse to start.',
     evidence: "Owners, modes and mounts, checked for the server's user.",
     remedy:
       "Make the server's user the owner; zkops data doctor prints the command. If the file system is read-only, check dmesg for disk errors before you remount it.",
@@ -146,7 +154,8 @@ export const DATA_FINDINGS = {
   'data.other-id': {
     summary: 'A member has the server id of another member.',
     cause: "The disk belongs to another member, or that member's directory was copied along with its myid.",
-    evidence: 'The address of that id in the server list, or the myid of a --peer.',
+    evidence:
+      'The address of that id in the server list, or the myid of a --peer. The doctor exempts the warning from its exit code if it concerns a --peer, which may be a copy of this member.',
     remedy: 'Write the correct server id to myid. The data can be kept.',
     source: 'QuorumCnxManager.Listener, "Cannot assign requested address", "Address already in use"',
   },
@@ -161,7 +170,7 @@ export const DATA_FINDINGS = {
   'data.peer-without-logs': {
     summary: 'A directory passed with --peer has no transaction logs.',
     cause: 'The member was wiped, or has a separate dataLogDir.',
-    evidence: 'The directory that was checked.',
+    evidence: 'The directory that was checked. The doctor exempts the warning from its exit code.',
     remedy: "Pass that member's zoo.cfg or its transaction log directory.",
     source: 'zkops data doctor --peer DIR',
   },
@@ -189,7 +198,8 @@ export const DATA_FINDINGS = {
   'data.snapshot-failed': {
     summary: 'A newer snapshot is damaged, and the server falls back to an older one.',
     cause: 'Corruption, or a crash while the snapshot was being written.',
-    evidence: 'Why the snapshot is not loaded, and how the server handles it.',
+    evidence:
+      'Why the snapshot is not loaded, and how the server handles it. The doctor exempts the warning from its exit code if the server misses nothing.',
     remedy:
       'If the logs reach back to the older snapshot without a gap, quarantine the damaged one before starting the server.',
     source: 'FileSnap.findNValidSnapshots, FileSnap.deserialize',
@@ -204,7 +214,8 @@ export const DATA_FINDINGS = {
   },
   'data.snapshot-refused': {
     summary: 'A snapshot makes startup fail, even if older snapshots are usable.',
-    cause: 'Corruption that causes an exception other than IOException.',
+    cause:
+      'Corruption that causes an exception other than IOException. A null ACL gives "missing acls", or before 3.4.13 and 3.5.4 a NullPointerException.',
     evidence: 'The exception.',
     remedy: 'If the logs reach back to the previous snapshot without a gap, quarantine the damaged one.',
     source: 'FileSnap.deserialize catches IOException only',

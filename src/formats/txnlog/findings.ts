@@ -6,7 +6,8 @@ export const LOG_FINDINGS = {
     summary: 'The last record of the log is incomplete.',
     cause:
       'Power was lost or the server was killed during a write. This is normal in the newest log, and the incomplete record remains when the log gets older.',
-    evidence: 'The file or its non-zero bytes end inside a record, and nothing valid follows.',
+    evidence:
+      'The file or its non-zero bytes end inside a record, and nothing valid follows. The doctor exempts the warning from its exit code, as it does for other log damage that the server skips without missing anything.',
     remedy:
       'None. The record was never fully written, so it was never acknowledged. The server ignores it and starts its next log at that zxid.',
     source: 'FileTxnIterator.next; ZOOKEEPER-1573, all releases behave alike',

@@ -51,7 +51,8 @@ export const EPOCH_FINDINGS = {
   'epoch.current-ahead': {
     summary: 'currentEpoch is more than one higher than the epoch of the last zxid.',
     cause: 'Several elections with no writes in between (harmless), or old data with a newer epoch file (dangerous).',
-    evidence: 'The value in the file and the last zxid. None of the other specified members has reached that epoch.',
+    evidence:
+      'The value in the file and the last zxid. None of the other specified members has reached that epoch. The doctor exempts the warning from its exit code.',
     remedy:
       'Compare the data with the other members. The highest currentEpoch wins an election, and the others discard what the winner lacks.',
     source: 'FastLeaderElection.totalOrderPredicate',
