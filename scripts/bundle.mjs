@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
 /**
@@ -59,6 +60,26 @@ const SEPARATE = {
   aws: './src/backup/store/aws-sdk.ts',
 }
 
+/** Reads a file with `text` replaced. Throws if there is no match, because the bundle would be slow or broken. */
+function readReplaced(path, text, replacement) {
+  const source = readFileSync(path, 'utf8')
+  if (!source.includes(text)) throw new Error(`cannot bundle ${path}: it does not contain ${text}`)
+  return source.replaceAll(text, () => replacement)
+}
+
+/** The patched sources by path. They are read at once, so that a file which has moved also fails the build. */
+const PATCHED = new Map(
+  [
+    // wrap-ansi would initialize string-width at once. displayWidth does so only for text that needs it.
+    [
+      fileURLToPath(import.meta.resolve('wrap-ansi')),
+      "import stringWidth from 'string-width'",
+      `import { displayWidth as stringWidth } from ${JSON.stringify(resolve('src/render/common/width.ts'))}`,
+    ],
+    [resolve('src/support/require-library.ts'), 'require(name)', "require('./dist/' + name + '.cjs')"],
+  ].map(([path, text, replacement]) => [path, readReplaced(path, text, replacement)]),
+)
+
 const separateFiles = {
   name: 'separate-files',
   setup({ onResolve, onLoad }) {
@@ -68,17 +89,9 @@ const separateFiles = {
         importer.startsWith(resolve('src')) ? { path: `./${name}.cjs`, external: true } : undefined,
       )
     }
-    // wrap-ansi would initialize string-width at once. displayWidth does so only for text that needs it.
-    onLoad({ filter: /\/wrap-ansi\/index\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(
-        "import stringWidth from 'string-width'",
-        `import { displayWidth as stringWidth } from ${JSON.stringify(resolve('src/render/common/width.ts'))}`,
-      ),
-    }))
-    onLoad({ filter: /\/src\/support\/require-library\.ts$/ }, ({ path }) => ({
-      loader: 'ts',
-      contents: readFileSync(path, 'utf8').replace('require(name)', "require('./dist/' + name + '.cjs')"),
-    }))
+    onLoad({ filter: /\/(wrap-ansi\/index\.js|require-library\.ts)$/ }, ({ path }) =>
+      PATCHED.has(path) ? { loader: 'default', contents: PATCHED.get(path) } : undefined,
+    )
   },
 }
 
@@ -89,7 +102,8 @@ const threadScripts = {
   setup({ onLoad }) {
     onLoad({ filter: THREAD }, ({ path }) => ({
       loader: 'ts',
-      contents: readFileSync(path, 'utf8').replaceAll(
+      contents: readReplaced(
+        path,
         'new URL(import.meta.url)',
         `new URL('${basename(path, '.ts')}.cjs', import.meta.url)`,
       ),
