@@ -10,7 +10,7 @@ import { nullUnlessFatal } from '../../support/errors.ts'
 import { derivedAction, type HostRoute, wrapped } from './command.ts'
 import { type Actions, type ServiceState, type Sighting, type Supervisor, UNOBSERVED } from './model.ts'
 import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
-import { leavesToHost } from './written.ts'
+import { leavesToPlatform } from './written.ts'
 
 /** Throws `usage` and `interrupted`. */
 export async function containerSupervisor(
@@ -48,7 +48,7 @@ type Derived = Actions & Pick<Supervisor, 'doubt' | 'doubtRemedy'>
 
 /** Derives actions from the platform. The result is empty if only the inventory's commands may be used. */
 async function deriveActions(container: Container, subject: Subject, signal: AbortSignal): Promise<Derived> {
-  if (!leavesToHost(subject.commands, true)) return {}
+  if (!leavesToPlatform(subject.commands)) return {}
   if (container.platform !== 'kubernetes') return engineActions(container, subject, signal)
   return subject.commands.restart === null ? podActions(container, subject, signal) : {}
 }

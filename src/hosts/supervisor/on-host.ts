@@ -49,7 +49,9 @@ async function examineHost(
 ): Promise<Supervisor> {
   const survey = await surveySubject(listedSubject, signal, { withInstallation: true })
   const subject = withSurveyedConfig(listedSubject, survey)
-  const derived = mayDerive(subject) ? await deriveActions(survey, subject, peers, signal) : { unit: unitOf(survey) }
+  const derived = leavesToHost(subject.commands)
+    ? await deriveActions(survey, subject, peers, signal)
+    : { unit: unitOf(survey) }
   const unit = await examineTargetUnit(survey, subject, derived.unit, signal)
   const control =
     unit === undefined ? controlWithoutUnit(derived, survey, subject) : controlThroughUnit(unit, survey, subject)
@@ -70,11 +72,6 @@ async function examineHost(
 function withSurveyedConfig(subject: Subject, survey: Survey): Subject {
   const config = subject.executor.config ?? survey.files.config?.path ?? null
   return { ...subject, executor: { ...subject.executor, config } }
-}
-
-function mayDerive({ commands }: Subject): boolean {
-  const entersContainer = false
-  return leavesToHost(commands, entersContainer)
 }
 
 /** The systemd unit that will run the server after a start. */
@@ -116,12 +113,12 @@ function controlWithoutUnit(derived: Derived, survey: Survey, subject: Subject):
 }
 
 function controlThroughUnit({ facts, isCurrent, isWritten }: TargetUnit, survey: Survey, subject: Subject): Control {
-  const derived = mayDerive(subject) ? onlyForRoot(survey, facts.name, unitActions(facts, subject)) : {}
+  const derived = leavesToHost(subject.commands) ? onlyForRoot(survey, facts.name, unitActions(facts, subject)) : {}
   // A unit may not use the pid file, so a failure to remove a stale one is tolerated.
   const actions = combineActions(derived, survey, subject, { mustRemovePidFile: false })
 
   // The unit's faults count only if it is started directly. A user's own script may correct them first.
-  const isStartedDirectly = mayDerive(subject) || isWritten
+  const isStartedDirectly = leavesToHost(subject.commands) || isWritten
   const obstacle = isCurrent && isStartedDirectly ? unitObstacle(subject.executor.id, facts) : undefined
   const dependentsStart = dependentsCommand(facts.dependents, subject.commands, survey.callerUid)
   return {

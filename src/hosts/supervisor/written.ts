@@ -47,13 +47,14 @@ const runsInside = ({ where }: ServerCommand, entersContainer: boolean): boolean
  * Whether the host may supply the commands that are missing. Any other written command may be that of a supervisor which
  * the host does not show, such as a cluster manager, and which would replace a server that zkops has stopped.
  */
-export function leavesToHost({ restart, stop, start }: WrittenCommands, entersContainer: boolean): boolean {
-  if (start !== null) return false
-  // A written start rules out derived commands. Outside a container, so does a written restart.
-  if (!entersContainer) return restart === null
-  // For a container, so do a written stop, and a restart that neither runs inside it nor calls Docker or Podman.
-  if (stop !== null) return false
-  return restart === null || runsInside(restart, entersContainer) || USES_ENGINE.test(restart.command)
+export function leavesToHost({ restart, start }: WrittenCommands): boolean {
+  return start === null && restart === null
+}
+
+/** Like `leavesToHost`, for a container. A written restart is allowed if it runs inside, or calls Docker or Podman. */
+export function leavesToPlatform({ restart, stop, start }: WrittenCommands): boolean {
+  if (start !== null || stop !== null) return false
+  return restart === null || restart.where === 'member' || USES_ENGINE.test(restart.command)
 }
 
 /** The unit that the written commands start on the member, which may not be installed yet. */

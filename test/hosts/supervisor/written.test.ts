@@ -75,7 +75,7 @@ test.each([
   [{ restart: 'pcs resource restart zk' }, false],
   [{ start: 'monit start zk' }, false],
 ])('with %j, the host supplies the other commands: %s', (fields, expected) => {
-  expect(leavesToHost(serverOf(fields), false)).toBe(expected)
+  expect(leavesToHost(serverOf(fields))).toBe(expected)
 })
 
 test.each([
