@@ -99,7 +99,8 @@ async function planReconfig(
   const wanted = resolveRequest(request, committed.membership, seen.target, options.accept)
   const unfinished = await refuseIfUnfinished(seen)
   const joining = await joiningOf(seen, wanted, options, context.signal)
-  const planned = await planAndCheck(seen, committed, wanted, options, context.signal, joining)
+  const input = joining ?? { seen, wanted }
+  const planned = await planAndCheck(input.seen, committed, input.wanted, options, context.signal, joining)
   const { accept, stop = false } = options
   const finalMembership = planned.plan.requests.at(-1)?.to
   // Repeating an interrupted command with --install resumes it, instead of being refused because of it.

@@ -33,17 +33,15 @@ export interface CheckedPlan {
   readonly leaving: readonly ObservedMember[]
 }
 
-/** Plans the change and runs all checks. */
+/** Plans the change and runs all checks. With `installing`, pass its `seen` and `wanted`, which include the joiners. */
 export async function planAndCheck(
-  observed: EnsembleObservation,
+  seen: EnsembleObservation,
   committed: CommittedConfig,
-  requested: DesiredChange,
+  wanted: DesiredChange,
   { accept, strict }: CheckOptions,
   signal: AbortSignal,
   installing?: Joining,
 ): Promise<CheckedPlan> {
-  // With --install, the installation supplies its own observation and change, which replace those passed in.
-  const { seen = observed, wanted = requested } = installing ?? {}
   const stateWithoutJoiners = await currentStateOf(seen, committed, [])
   const observedJoiners = await observeJoiners(joinerLines(wanted, stateWithoutJoiners), seen, signal)
   const joiners = observedJoiners.map((joiner) =>

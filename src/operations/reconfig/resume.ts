@@ -104,7 +104,15 @@ export async function planResume(
     const draft = emptyPlan(KIND, origin, undo)
     return unsavableReconfig(changeOf(withJoining({ ...commonWork, draft, requests: [] }, joining), null, findings))
   }
-  const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal, joining)
+  const input = joining ?? { seen, wanted }
+  const planned = await planAndCheck(
+    input.seen,
+    committed,
+    input.wanted,
+    { ...options, accept },
+    context.signal,
+    joining,
+  )
   const draft = { ...planned.plan.plan, kind: KIND, undo }
   const work = withJoining({ ...commonWork, draft, requests: planned.plan.requests }, joining)
   return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
