@@ -5,10 +5,9 @@
 
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { isCode, type ZkopsError } from '../../support/errors.ts'
-import { type RestartWork, runAction, waitForExit, watchPort } from './commands.ts'
-import { watchStart } from './failed-start.ts'
-import { waitForRejoin } from './rejoin.ts'
-import { hasRestarted, traceOf } from './trace.ts'
+import { type RestartWork, runAction } from './commands.ts'
+import { NO_EVIDENCE, type ProcessCheck, runRestart } from './run-restart.ts'
+import { traceOf } from './trace.ts'
 import { actionMember, type RollMember, type RollView } from './view.ts'
 
 const MAY_BE_DOWN = true
@@ -20,36 +19,18 @@ export async function restartAgain(
   work: RestartWork,
   commands?: readonly MemberAction[],
 ): Promise<RollView> {
-  const { actions, signal } = work
-  const traceBefore = await traceOf(member)
-  const startWatch = watchStart(member, undefined, work)
-  const steps = commands ?? actions.restart(actionMember(member))
-  const portWatch = watchPort(member, traceBefore, work)
+  const trace = await traceOf(member)
+  const steps = commands ?? work.actions.restart(actionMember(member))
 
-  /** Returns undefined if the restart is evident, or needs no proof because the member did not serve before. */
-  const whyRestartIsUnproven = async (currentMember: RollMember): Promise<string | undefined> => {
-    if (!member.ready) return undefined
-    const currentTrace = await traceOf(currentMember)
-    // `hasRestarted` returns undefined if the traces are inconclusive, and the start watch then decides.
-    const isNewProcess =
-      hasRestarted(traceBefore, currentTrace, currentMember, portWatch.seenAway) ?? (await startWatch.isNew())
-    return isNewProcess ? undefined : 'there is no evidence of a restart'
+  const run = (action: MemberAction): Promise<ZkopsError | undefined> => {
+    const isUsualRestart = commands === undefined && action.verb === 'restart'
+    return isUsualRestart ? restartOrStart(action, member, work) : runAction(action, MAY_BE_DOWN, work.signal)
   }
+  const missingEvidence = async (isNewProcess: ProcessCheck): Promise<string | undefined> =>
+    !member.ready || (await isNewProcess()) ? undefined : NO_EVIDENCE
 
-  let cutShort: ZkopsError | undefined
-  try {
-    for (const action of steps) {
-      const isUsualRestart = commands === undefined && action.verb === 'restart'
-      cutShort = isUsualRestart
-        ? await restartOrStart(action, member, work)
-        : await runAction(action, MAY_BE_DOWN, signal)
-      if (action.verb === 'stop') await waitForExit(member, work)
-    }
-    const restart = { member, before, start: startWatch, cutShort, actions: steps, isLast: false }
-    return await waitForRejoin({ ...restart, missingEvidence: whyRestartIsUnproven }, work)
-  } finally {
-    portWatch.over = true
-  }
+  const { view } = await runRestart({ member, before, trace, commands: steps, run, missingEvidence }, work)
+  return view
 }
 
 /** Like `runAction`, but tries the supervisor's start command if the restart command fails. */

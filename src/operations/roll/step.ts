@@ -9,14 +9,12 @@
  */
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
-import { runAction, waitForExit, watchPort } from '../../change/restart/commands.ts'
-import { watchStart } from '../../change/restart/failed-start.ts'
-import { waitForRejoin } from '../../change/restart/rejoin.ts'
-import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
+import { runAction } from '../../change/restart/commands.ts'
+import { NO_EVIDENCE, type ProcessCheck, runRestart } from '../../change/restart/run-restart.ts'
+import type { Trace } from '../../change/restart/trace.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
+import type { MemberAction } from '../../ensemble/member-actions.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
-import { clock } from '../../support/clock.ts'
-import type { ZkopsError } from '../../support/errors.ts'
 import type { RolledMember, RollWork } from './work.ts'
 
 export interface Attempt {
@@ -48,37 +46,19 @@ export async function restartMember(
   const commands = phase.actions?.(member) ?? actions.restart(actionMember(member))
   await phase.before?.(member)
 
-  const started = clock.now()
-  const port = watchPort(member, trace, work)
-  const start = watchStart(member, pid, work)
-  let wasDown = false
-  let cutShort: ZkopsError | undefined
-  try {
-    for (const action of commands) {
-      cutShort = await runAction(action, member.answer === null, signal)
-      if (action.verb === 'stop') {
-        await waitForExit(member, work)
-        if (trace.process === null) wasDown = true
-      }
-    }
-
-    const missingRestart = async (current: RollMember): Promise<string | undefined> => {
-      const isRestarted =
-        hasRestarted(trace, await traceOf(current), current, wasDown || port.seenAway) ?? (await start.isNew())
-      if (isRestarted === false) return 'the same process is still running'
-      if (isRestarted !== true) return 'there is no evidence of a restart'
-      // Without a pid or counters, this journal note is the only evidence of the restart when the roll is resumed.
-      if (trace.process === null) await journal.step('note', n, `${member.name} was restarted`, { restarted: true })
-      return undefined
-    }
-    const ran = clock.now()
-    const view = await waitForRejoin(
-      { member, before, start, cutShort, actions: commands, isLast: last, missingEvidence: missingRestart },
-      work,
-    )
-    const timing = { commandsMs: Math.round(ran - started), readyMs: Math.round(clock.now() - ran), settleMs: 0 }
-    return { rolled: { id: member.id, role: member.role, state: member.state, ...timing }, view }
-  } finally {
-    port.over = true
+  const run = (action: MemberAction) => runAction(action, member.answer === null, signal)
+  const missingEvidence = async (isNewProcess: ProcessCheck): Promise<string | undefined> => {
+    const isRestarted = await isNewProcess()
+    if (isRestarted === false) return 'the same process is still running'
+    if (isRestarted !== true) return NO_EVIDENCE
+    // Without a pid or counters, this journal note is the only evidence of the restart when the roll is resumed.
+    if (trace.process === null) await journal.step('note', n, `${member.name} was restarted`, { restarted: true })
+    return undefined
   }
+
+  const { view, ...timing } = await runRestart(
+    { member, before, trace, pid, commands, isLast: last, trustsStop: true, run, missingEvidence },
+    work,
+  )
+  return { rolled: { id: member.id, role: member.role, state: member.state, ...timing, settleMs: 0 }, view }
 }
