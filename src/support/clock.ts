@@ -19,10 +19,11 @@ export async function pollUntil<T>(
   signal: AbortSignal,
   poll: () => Promise<T>,
   isDone: (value: T) => boolean,
+  intervalMs: number = POLL_MS,
 ): Promise<T> {
   for (;;) {
     const value = await poll()
     if (isDone(value) || clock.now() > deadline) return value
-    await clock.sleep(POLL_MS, signal)
+    await clock.sleep(intervalMs, signal)
   }
 }

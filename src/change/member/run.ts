@@ -5,7 +5,7 @@
 
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { type Applied, throwIfRefused } from '../../support/change.ts'
-import { clock } from '../../support/clock.ts'
+import { clock, pollUntil } from '../../support/clock.ts'
 import { isCode, nullUnlessFatal } from '../../support/errors.ts'
 import type { ChangeStep, Halt, StepAction } from '../ensemble/runner.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
@@ -17,8 +17,6 @@ import { requireNoChange } from './lease.ts'
 import { commitEdits, stageEdits } from './put.ts'
 import { mayRun, restartedError, startMember, stopMember } from './service.ts'
 import { type MemberStep, shownSteps } from './steps.ts'
-
-const POLL_MS = 200
 
 /** The directory of the undo bundle that the change leaves. Null if it uses none, or is an undo, which removes it. */
 export function bundleDirectoryOf({ edits: { swap } }: Rehearsal): string | null {
@@ -174,9 +172,10 @@ export class MemberRun<R extends Rehearsal> {
  */
 async function waitForElection({ observer, member, waitMs, signal }: MemberWork<Rehearsal>): Promise<void> {
   const deadline = clock.now() + waitMs
-  while (clock.now() < deadline) {
+  const isOver = async (): Promise<boolean> => {
+    if (clock.now() >= deadline) return true
     const view = await observer.poll()
-    if (view.leaders.length === 1 && hasQuorumWithout(view, member.id)) return
-    await clock.sleep(POLL_MS, signal)
+    return view.leaders.length === 1 && hasQuorumWithout(view, member.id)
   }
+  await pollUntil(deadline, signal, isOver, Boolean)
 }

@@ -14,7 +14,7 @@ import { type MemberSet, memberSets, type PodWork, podsOf, podsText } from './me
 
 /** A new pod may have to wait for a grace period, its volume and its image. */
 const POD_WAIT_MS = 300_000
-/** Each poll runs kubectl, so the interval is longer than that of `pollUntil`. */
+/** Each poll runs kubectl, so the interval is longer than the default of `pollUntil`. */
 const POLL_MS = 500
 /**
  * The limit for `reachGoal`. Besides the round that does the work, one may have to restore the pod template, one may
@@ -33,11 +33,13 @@ async function waitForSet(
 ): Promise<PodSet> {
   const { signal } = work
   const deadline = clock.now() + podWaitMs(work)
-  while (clock.now() < deadline) {
+  const readIfDone = async (): Promise<PodSet | null> => {
+    if (clock.now() >= deadline) return null
     const currentSet = await readAgain(set, signal).catch(nullUnlessFatal)
-    if (currentSet !== null && isDone(currentSet)) return currentSet
-    await clock.sleep(POLL_MS, signal)
+    return currentSet !== null && isDone(currentSet) ? currentSet : null
   }
+  const finalSet = await pollUntil(deadline, signal, readIfDone, Boolean, POLL_MS)
+  if (finalSet !== null) return finalSet
   throw new ZkopsError('stopped.not-back', `${problem} after ${Math.round(podWaitMs(work) / 1000)} s`, {
     hint: `Check the events with "${set.kubectl('get', 'events').text}".`,
   })

@@ -8,7 +8,7 @@ import { configText, sameConfig } from '../../../change/restart/config-text.ts'
 import { observerOf } from '../../../change/restart/observer.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
 import { actionMember, type Observer } from '../../../change/restart/view.ts'
-import { clock } from '../../../support/clock.ts'
+import { clock, pollUntil } from '../../../support/clock.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { RollEvidence } from '../checks/check.ts'
@@ -62,7 +62,8 @@ export async function rebuildRoll(
   // An only server may be down or standalone and report no id, so the journal supplies it.
   const soleId = journal.plan.base.members?.length === 1 ? ids[0] : undefined
   const observe = (): Promise<Observer> => observerOf(found, context.signal, accept, soleId)
-  const observer = await waitForElection(observe, Math.min(waitMs, ELECTION_MS), context.signal)
+  const deadline = clock.now() + Math.min(waitMs, ELECTION_MS)
+  const observer = await pollUntil(deadline, context.signal, observe, hasNoElection, POLL_MS)
   const journalMembers = observer.first.members.filter(({ id }) => ids.includes(id))
   const env = await envOf({
     found,
@@ -99,24 +100,11 @@ function acceptedRisks({ data: { kind, accept } }: RollJournal, options: ResumeR
 }
 
 /** A roll killed during the leader's restart leaves an election, in which members do not even report their ids. */
-async function waitForElection(
-  observe: () => Promise<Observer>,
-  timeoutMs: number,
-  signal: AbortSignal,
-): Promise<Observer> {
-  const until = clock.now() + timeoutMs
-  for (;;) {
-    const observer = await observe()
-    const { leaders, members, overview } = observer.first
-    const notReady = members.filter(({ ready, role }) => !ready && role === 'participant')
-    // One voter may have been left stopped. A voter that responds is still rejoining.
-    const isElectionOver =
-      leaders.length === 1 && notReady.length <= 1 && notReady.every(({ answer }) => answer === null)
-    if (isElectionOver || overview.members.every(({ answer }) => answer === null) || clock.now() > until) {
-      return observer
-    }
-    await clock.sleep(POLL_MS, signal)
-  }
+function hasNoElection({ first: { leaders, members, overview } }: Observer): boolean {
+  const notReady = members.filter(({ ready, role }) => !ready && role === 'participant')
+  // One voter may have been left stopped. A voter that responds is still rejoining.
+  const isElectionOver = leaders.length === 1 && notReady.length <= 1 && notReady.every(({ answer }) => answer === null)
+  return isElectionOver || overview.members.every(({ answer }) => answer === null)
 }
 
 /** `data` is what the kind stored in the journal. Throws `input.journal` for an unknown kind. */
