@@ -19,18 +19,18 @@ export function exampleOf(name: string, { examples = [], flags }: Usage): string
   const lines = examples.map((example) => (typeof example === 'string' ? example : example.command))
   const argumentLists = lines.map((line) => EXAMPLE_ARGUMENTS.exec(line)?.[1]).filter((args) => args !== undefined)
   if (argumentLists.length === 0) return undefined
-  const args = takesClientPorts({ flags }) ? argumentsWithTarget(argumentLists) : argumentLists[0]!
-  return name + args.replace(' --execute', ' --dry-run').replace(' --json', '')
+  return name + fullestArguments(argumentLists, flags).replace(' --execute', ' --dry-run').replace(' --json', '')
 }
 
-/** A new user has no zkops.yaml. If the first example relies on one, an example that lists its servers is preferred. */
-function argumentsWithTarget(argumentLists: readonly string[]): string {
-  const firstArgs = argumentLists[0]!
-  const hasOnlyFlags = firstArgs === '' || firstArgs.startsWith(' --')
-  const namesFile = / --(config|from) /.test(firstArgs)
-  if (!hasOnlyFlags || namesFile) return firstArgs
+/** The first example relies on this host, where the user may have just failed, so one that names its input is preferred. */
+function fullestArguments(argumentLists: readonly string[], flags: Usage['flags']): string {
+  const mostOperands = Math.max(...argumentLists.map(operandCount))
+  const fullest = argumentLists.filter((args) => operandCount(args) === mostOperands)
+  const withAddress = takesClientPorts({ flags }) ? fullest.find((args) => args.includes(' -c ')) : undefined
+  return withAddress ?? fullest[0]!
+}
 
-  const connectArgs = argumentLists.find((args) => args.includes(' --connect '))
-  if (connectArgs !== undefined) return connectArgs
-  return firstArgs.includes(' --ensemble ') ? firstArgs : `${firstArgs} --ensemble prod`
+/** The number of words before the first flag. */
+function operandCount(args: string): number {
+  return args.split(' -')[0]!.split(' ').length - 1
 }

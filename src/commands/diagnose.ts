@@ -21,16 +21,15 @@ export default class Diagnose extends ZkopsCommand {
   static override summary = 'Diagnose an outage from server logs, files and the live ensemble.'
   static override description = [
     'Start here when something is wrong. Pass whatever you have from one or more members: logs of servers and clients (also rotated, gzipped or on standard input), configuration files, data directories and archives. --ensemble or --connect adds the live health check.',
-    '--collect reads the logs, configuration and host state of every member through the exec command in zkops.yaml. --save keeps them in a bundle without passwords or znode data, which can be passed as an argument later. See "zkops help collect".',
+    '--collect reads the logs, configuration and host state of every member through an address such as ssh://HOST, or zkops.yaml. Without arguments, those of this host are read. --save keeps them in a bundle without passwords or znode data, which can be passed as an argument later. See "zkops help collect".',
     'The state now and its likely cause come first, with the file, line and next command. Consequences and earlier incidents follow; --verbose adds one timeline of all members. Logs may be in the layout of ZooKeeper or Kafka, and come from journald, kubectl logs or Docker.',
     'Nothing is changed. Exits with 1 on a warning or an error, and with 3 if no input was recognized.',
   ].join('\n\n')
   static override examples = [
-    example('Find the cause in the logs of all members.', 'server-logs'),
-    {
-      description: 'Read one log from standard input, as JSON.',
-      command: 'cat server-logs/zk1.log | <%= config.bin %> <%= command.id %> - --json',
-    },
+    example('Diagnose the server of this host.'),
+    example('Collect the evidence of all members through ssh.', '--collect -c ssh://zk1 --sudo'),
+    example('Save that of an ensemble in zkops.yaml as a bundle.', '--collect --ensemble prod --save incident.tar.gz'),
+    example('Find the cause in copies of the logs of all members.', 'server-logs'),
     example(
       'Add a data directory, and draw a lane per member.',
       'server-logs version-2 --time-zone Europe/Berlin --html incident.html',

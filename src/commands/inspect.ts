@@ -17,8 +17,8 @@ export default class Inspect extends InspectCommand {
   static override description =
     'Recognize Solr, ClickHouse, Pulsar, BookKeeper, Patroni, Kafka, HBase, HDFS, YARN, locks, elections, queues and services by their znodes, at any depth, and show their size and problems. Each has a subcommand with the details. Anything that is only detected is shown as "not checked".\n\nWith DIR, the tree is rebuilt from files at --at, and --history shows the events of all applications in one timeline. Without DIR, every znode of the running ensemble is read; --root limits that to a subtree.\n\nRead-only. Exits with 1 on a warning or an error. See "zkops help applications".'
   static override examples = [
-    example('Find what uses an ensemble.', '--connect zk1:2181'),
-    example('Search one subtree of the default ensemble, as JSON.', '--root /kafka --json'),
+    example('Find what uses the ensemble of this host.'),
+    example('Search one subtree through one address, as JSON.', '-c zk1 --root /kafka --json'),
     example('Read a data directory instead.', 'version-2'),
   ]
   static override related = [...KINDS.map((kind) => `inspect ${kind}`), 'znode du']

@@ -27,8 +27,8 @@ export default class Shell extends ShellCommand {
       command: "printf 'cd /zookeeper\\nls -l\\n' | <%= config.bin %> <%= command.id %>",
     },
     {
-      description: 'Preview the changes of a zkCli.sh script.',
-      command: "echo 'create /draft 1' | <%= config.bin %> <%= command.id %> --dry-run --connect zk1:2181",
+      description: 'Preview the changes of a zkCli.sh script, through one address.',
+      command: "echo 'create /draft 1' | <%= config.bin %> <%= command.id %> -c zk1 --dry-run",
     },
   ]
   static override related = ['znode ls', 'znode set', 'znode undo', 'snapshot shell']

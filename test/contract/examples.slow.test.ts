@@ -1,13 +1,14 @@
+/* The examples in the help that need only files. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
-import { manifestCommands } from '../helpers/cli/manifest.ts'
+import { examplesIn } from '../helpers/cli/example-places.ts'
 import { ROOT, run } from '../helpers/cli/run.ts'
 import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 
-const offline = manifestCommands().filter(({ needsServers }) => !needsServers)
+const examples = examplesIn('files')
 const GUARD = join(ROOT, 'test/contract/offline-guard.mjs')
 
 let stage: string
@@ -24,27 +25,25 @@ const shell = (line: string) =>
     env: { NODE_EXTRA_CA_CERTS: undefined, PATH: `${join(stage, 'bin')}:${process.env.PATH}` },
   })
 
-const canAddJson = (example: string): boolean => !example.includes('|') && !example.includes('--json')
+const withJson = examples.filter(({ line, command }) => command.takesJson && !line.includes('|'))
+/** Outside the full tier, one example of each command is repeated with --json. */
+const repeated = withJson.filter((one) => FULL || one === withJson.find(({ command }) => command === one.command))
 
-describe.each(offline.flatMap((command) => command.examples.map((example) => [example, command] as const)))(
-  '%s',
-  (example, command) => {
-    test('runs, without the native client, a socket, or a child process other than the survey of this host', async () => {
-      const { exitCode, stdout, stderr } = await shell(example)
-      expect(stderr).not.toContain('offline guard')
+describe.each(examples.map((example) => [example.line, example] as const))('%s', (line, example) => {
+  test('runs, without the native client, a socket, or a child process other than the survey of this host', async () => {
+    const { exitCode, stdout, stderr } = await shell(line)
+    expect(stderr).not.toContain('offline guard')
+    expect([0, 1], stderr).toContain(exitCode)
+    expect(stdout).not.toBe('')
+  })
+
+  if (repeated.includes(example))
+    test('prints exactly one JSON document with --json', async () => {
+      const { exitCode, stdout, stderr } = await shell(`${line.replace(' --json', '')} --json`)
       expect([0, 1], stderr).toContain(exitCode)
-      expect(stdout).not.toBe('')
+      expect(typeof JSON.parse(stdout)).toBe('object')
     })
-
-    // Outside the full tier, one example of each command is repeated with --json.
-    if (command.takesJson && (FULL ? canAddJson(example) : example === command.examples.find(canAddJson)))
-      test('prints exactly one JSON document with --json', async () => {
-        const { exitCode, stdout, stderr } = await shell(`${example} --json`)
-        expect([0, 1], stderr).toContain(exitCode)
-        expect(typeof JSON.parse(stdout)).toBe('object')
-      })
-  },
-)
+})
 
 test('the offline guard catches forbidden access', async () => {
   const spawn = await run(process.execPath, ['--import', GUARD, '-e', "require('child_process').spawnSync('true')"])

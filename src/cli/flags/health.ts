@@ -29,7 +29,7 @@ export const HEALTH = {
   local: Flags.boolean({
     allowNo: true,
     summary:
-      'Check disks, memory and files of members on this machine (default: if one runs here, except with --member). --no-local also disables checks through "exec" in zkops.yaml.',
+      'Check disks, memory and files of members on this machine (default: if one runs here, except with --member). --no-local also disables checks on the hosts of other members.',
   }),
   state: stateFile,
   warn: list('Warning threshold, such as avg-latency=80ms, open-files=60% or outstanding=off.', '<rule=value>'),

@@ -10,7 +10,8 @@ import { type CREDENTIAL_FILES, credentialFileOptions } from './live.ts'
 
 export const INSTALL = {
   install: Flags.boolean({
-    summary: "Put the files on the hosts through the inventory's exec or --connect, start the servers and verify them.",
+    summary:
+      'Put the files on the hosts through an address in --connect or an inventory, start the servers and verify them.',
   }),
   wait: duration({
     summary: 'Timeout for the start of a server (default: 3m, and more for a large tree).',

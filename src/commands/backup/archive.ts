@@ -19,19 +19,19 @@ const INTERVAL_MS = 5000
 export default class BackupArchive extends StreamCommand {
   static override summary = 'Archive snapshots and transactions continuously.'
   static override description = [
-    'Follow a data directory and store new snapshots and transactions until stopped, by default within 10 seconds. Run it next to one or more members. It keeps no local state, so after a crash you only start it again.',
+    'Follow a data directory and store new snapshots and transactions until stopped, by default within 10 seconds. Run it on the host of one or more members: it cannot follow an address (zkops help targets). It keeps no local state, so after a crash you only start it again.',
     'Log rolls, purges, truncations and snapshot syncs are handled. Gaps are reported on stderr, and a backup of another member can fill them. If the repository is full or unreachable, the archiver reports that and retries.',
     'SIGTERM or SIGINT stores the remaining transactions and exits with 0, or with 6 if that fails. Refused (exit 5) if the data belongs to a different ensemble.',
   ].join('\n\n')
   static override examples = [
     {
-      description: 'Archive a member, here for five seconds.',
-      command: 'timeout --preserve-status 5 <%= config.bin %> <%= command.id %> members/2 --repo archive',
+      description: 'Archive the server of this host, here for five seconds.',
+      command: 'timeout --preserve-status 5 <%= config.bin %> <%= command.id %> --repo archive',
     },
     {
-      description: 'Poll every second, and print each stored object as JSON.',
+      description: 'Archive a data directory every second, and print JSON lines.',
       command:
-        'timeout --preserve-status 5 <%= config.bin %> <%= command.id %> members/2 --repo archive-json --interval 1s --format jsonl',
+        'timeout --preserve-status 5 <%= config.bin %> <%= command.id %> members/2 --repo archive --interval 1s --format jsonl',
     },
   ]
   static override related = ['backup create', 'backup ls', 'backup expire', 'log tail']

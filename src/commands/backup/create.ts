@@ -20,13 +20,16 @@ export default class BackupCreate extends ZkopsCommand {
   static override summary = 'Create an incremental, verified backup of a member.'
   static override description = [
     'Store the snapshots and transactions that the repository lacks. The member may be running or stopped. The repository is created on first use, and existing data is never changed. New objects are read back, and the newest state is replayed against its digests.',
-    'Without a data directory, a member is read through the exec command in zkops.yaml. --admin takes one snapshot through the AdminServer of 3.9 or later, which needs a user with all permissions on /.',
+    'Without a data directory, zkops reads the server of this host, a member at an address such as ssh://HOST, or one in zkops.yaml. --admin takes one snapshot through the AdminServer of 3.9 or later, which needs a user with all permissions on /.',
     'Exits with 1 if the newest data is damaged or not restorable. Refused (exit 5) if the data belongs to a different ensemble.',
   ].join('\n\n')
   static override examples = [
-    example('Back up a data directory.', 'members/2 --repo repository'),
+    example('Back up the server of this host.', '--repo nightly'),
+    example('Back up a member through ssh.', '--repo nightly -c ssh://zk1 --sudo'),
+    example('Back up a pod.', '--repo nightly -c kubectl://zk-0'),
+    example('Back up an ensemble of zkops.yaml into its backup.repo.', '--ensemble prod'),
     example(
-      'Encrypt a new repository to an age public key.',
+      'Encrypt a new repository of a data directory to an age public key.',
       'members/2 --repo encrypted --recipient age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p',
     ),
   ]
@@ -39,7 +42,7 @@ export default class BackupCreate extends ZkopsCommand {
     ...WRITE_FLAGS,
     ...DATA_DIR_FLAGS,
     member: Flags.integer({
-      summary: 'Id of the member in zkops.yaml to back up (default: one that serves, or the newest).',
+      summary: 'Id of the member to back up (default: the one in --connect, one that serves, or the newest).',
       helpValue: '<id>',
       aliases: ['server'],
       min: 0,

@@ -12,7 +12,7 @@ export default class BackupExpire extends ChangeCommand {
   static override description = [
     'Delete the snapshots and logs that no point in the --keep-for window needs. The oldest kept snapshot is checked first, and the latest backup is always kept. Objects of interrupted backups are deleted after a day.',
     'While several timelines could each be that of the ensemble, none of them expires. Pass the unwanted one to --retire-timeline; without --keep-for, nothing is deleted.',
-    'Safe while archivers run, and safe to interrupt. Refused (exit 5) if a manifest is damaged.',
+    'Without --repo, backup.repo in zkops.yaml is used; an address (zkops help targets) names no repository. Safe while archivers run, and safe to interrupt. Refused (exit 5) if a manifest is damaged.',
     'WARNING: deleted backups cannot be recovered.',
   ].join('\n\n')
   static override examples = [

@@ -9,11 +9,11 @@ export default class BackupLs extends ZkopsCommand {
   static override summary = 'List the restorable ranges of a backup repository.'
   static override description = [
     'Show the zxids and times that can be restored on each timeline, with gaps and discarded proposals. No identity is needed. To check the stored objects, run "zkops backup verify".',
-    'Exits with 1 if a manifest is damaged.',
+    'Without --repo, backup.repo in zkops.yaml is used; an address (zkops help targets) names no repository. Exits with 1 if a manifest is damaged.',
   ].join('\n\n')
   static override examples = [
     example('List the restorable ranges.', '--repo backups'),
-    example('Print them as JSON.', '--repo backups --json'),
+    example('List the repository of an ensemble in zkops.yaml, as JSON.', '--ensemble prod --json'),
   ]
   static override related = ['backup verify', 'backup restore', 'backup expire']
   static override flags = { ...REPOSITORY, ...IDENTITY }

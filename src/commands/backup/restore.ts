@@ -21,7 +21,7 @@ const MEMBERS = { helpGroup: 'ENSEMBLE', dependsOn: ['server'] }
 export default class BackupRestore extends ChangeCommand {
   static override summary = 'Restore a backup to a point in time, for a server or an ensemble.'
   static override description = [
-    'With --install, stop all members of the ensemble, move their data into undo bundles, put the restored tree there, start them and compare the trees. "zkops data undo --ensemble" reverses that. With --at, the transactions that only the members have are backed up first.',
+    'With --install, stop all members of the ensemble, move their data into undo bundles, put the restored tree there, start them and compare the trees. The printed "zkops data undo" command reverses that. With --at, the transactions that only the members have are backed up first.',
     'With --install and --server, the listed members replace the ensemble, and may be on new hosts. WARNING: fence the hosts that are gone first, because zkops cannot do that.',
     'With --output, write a data directory that a standalone server starts from. The tree is replayed from the backups and verified against its digests. Stats and sequence counters are preserved. A time without a zone is UTC.',
     'With --server and --output, write one directory per member, with its configuration and an install.sh. The epoch is raised above all known ones, and the stored membership is replaced, so a clone never contacts the original members.',
@@ -29,12 +29,16 @@ export default class BackupRestore extends ChangeCommand {
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
   static override examples = [
+    example(
+      'Preview replacing the data of all members with the latest backup.',
+      '--repo /backup/zk --install -c ssh://zk1 --sudo --dry-run',
+    ),
+    example('Do the same for an ensemble of zkops.yaml and its backup.repo.', '--ensemble prod --install --dry-run'),
     example('Restore the latest backup for a standalone server.', '--repo backups --output restored --execute'),
     example(
       'Preview the restore of a three-member ensemble to a zxid.',
       '--repo backups --at 0x190 --server 1=zk1 2=zk2 3=zk3 --from conf/zoo.cfg --output restored --dry-run',
     ),
-    example('Replace the data of all members with the latest backup.', '--repo backups --ensemble prod --install'),
   ]
   static override related = ['backup ls', 'backup verify', 'snapshot build', 'recover verify']
   static override flags = {

@@ -16,7 +16,7 @@ export default class BackupVerify extends ZkopsCommand {
   static override description = [
     'Check the SHA-256 of every stored object, and replay every restorable range against its digests (3.6 and later). The result lists what is restorable despite any damage. Without --identity, the objects of an encrypted repository are checked but not replayed.',
     '--drill also starts a temporary sandbox server from the backup, and compares the data, stat and ACL of every znode. It requires Java, and downloads ZooKeeper with Maven unless you pass --zookeeper-home.',
-    'Exits with 1 if anything is damaged or the drill fails.',
+    'Without --repo, backup.repo in zkops.yaml is used; an address (zkops help targets) names no repository. Exits with 1 if anything is damaged or the drill fails.',
   ].join('\n\n')
   static override examples = [
     example('Verify a repository.', '--repo backups'),

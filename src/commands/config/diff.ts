@@ -16,8 +16,9 @@ export default class ConfigDiff extends ZkopsCommand {
   static override description =
     'Compare two files, or two directories member by member, including JVM flags in java.env. With --live, compare one file with a running member. Use it to review a change or to find configuration drift.\n\nOrder, comments, equivalent values, explicit defaults and the file that holds the membership are ignored.\n\nExits with 1 if the configurations differ.'
   static override examples = [
-    example('Compare two members.', 'members/1/zoo.cfg members/2/zoo.cfg'),
-    example('Compare two directories, as JSON.', 'members members --json'),
+    example('Compare the zoo.cfg of this host with running server 2.', '/etc/zookeeper/zoo.cfg --live 2'),
+    example('Compare a file with a member of the ensemble at an address.', 'zoo.cfg --live 2 -c ssh://zk1 --sudo'),
+    example('Compare the files of two members, as JSON.', 'members/1/zoo.cfg members/2/zoo.cfg --json'),
   ]
   static override related = ['config lint', 'config explain', 'config fmt', 'roll config']
   static override completion = { first: 'config', second: 'config', '--live': 'server' } as const

@@ -29,17 +29,18 @@ import { ZkopsError } from '../../support/errors.ts'
 export default class ConfigGenerate extends ChangeCommand {
   static override summary = 'Generate zoo.cfg, deployment files and scheduled backup jobs.'
   static override description =
-    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. A comment explains each value. With --install, the hosts of --inventory are checked, installed, started and verified through exec.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nWithout --profile, only the jobs and monitoring files of --with are written, for the ensemble of this host, an address or an inventory. The servers keep their configuration.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
+    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. A comment explains each value. With --install, the hosts of --inventory or --connect are checked, installed, started and verified.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nWithout --profile, only the jobs and monitoring files of --with are written, for the ensemble of this host, an address or an inventory. The servers keep their configuration.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
   static override examples = [
     example(
       'Generate three members with 8 GiB of memory and an SSD for the logs.',
       '--profile medium --ram 8GiB --log-dir /ssd/zookeeper --log-device ssd --server zk1,zk2,zk3 --output generated --execute',
     ),
+    example('Generate cron jobs for a running ensemble.', '--with cron --output jobs -c ssh://zk1 --sudo --execute'),
+    example('Use the members of an inventory.', '--profile small --inventory zkops.yaml --output generated --dry-run'),
     example(
       'Show the reason for every value, without writing.',
       '--profile small --server zk1,zk2,zk3 --output generated --explain --dry-run',
     ),
-    example('Use the members of an inventory.', '--profile small --inventory zkops.yaml --output generated --dry-run'),
     example(
       'Size from existing data, and add Kubernetes and Prometheus files.',
       '--profile medium --from-data version-2 --server 1=zk1 2=zk2 3=zk3 --with kubernetes prometheus --output generated --execute',

@@ -15,16 +15,20 @@ export default class ConfigJoiner extends ChangeCommand {
   static override summary = 'Generate the configuration of a server that joins an ensemble.'
   static override description = [
     'Generate zoo.cfg, the dynamic file, myid, the launcher and logging files and the systemd unit of a new member from those of an existing one. Its install.sh needs no zkops on the new host. Run this command before "zkops reconfig add". Several observers can be generated at once, but only one participant.',
-    'Unless only --from is given, the running servers supply the membership. With an inventory, the files are read through "exec" unless --from is given, and the new server is added to zkops.yaml. If no files can be read, only the settings that servers report are used.',
+    'Unless only --from is given, the running servers supply the membership. Without --from, the files are read on this host, at an address such as ssh://HOST, or through zkops.yaml, to which the new server is added. If no files can be read, only the settings that servers report are used.',
     'Refused (exit 5) if the id or address is taken, or if the files disagree with each other or with the running servers.',
   ].join('\n\n')
   static override examples = [
     example(
-      'Generate the files of a fourth member.',
-      "--id 4 --server 'zk4.example.org:2888:3888;2181' --from conf/zoo.cfg --output joiner --execute",
+      'Generate the files of a fourth member from those of this host.',
+      "--id 4 --server 'zk4:2888:3888;2181' --execute",
     ),
     example(
-      'Preview two observers, based on the files of all members.',
+      'Read the files of a member through ssh.',
+      "--id 4 --server 'zk4:2888:3888;2181' -c ssh://zk1 --sudo --dry-run",
+    ),
+    example(
+      'Preview two observers, based on copies of the files of all members.',
       '--id 4 5 --server zk4:2888:3888:observer zk5:2888:3888:observer --from members --output joiners --dry-run',
     ),
   ]

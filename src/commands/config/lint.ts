@@ -16,14 +16,17 @@ export default class ConfigLint extends ZkopsCommand {
   static override summary = 'Lint zoo.cfg and JVM flags for errors and risky settings.'
   static override description = [
     "Report whether each release line accepts a file, with the server's own message. Also find misspelled keys, unsafe settings, timeout and memory problems, exposed ports and differences between members. The worst findings come first; notes are counted unless you pass --verbose.",
-    'myid, the dynamic file and the launcher environment are read with each file. Files whose server lists share a host count as one ensemble. Without files, --ensemble or --connect ssh://HOST reads those of all members. Where dataDir does not exist, myid is not checked unless you pass --check-files.',
+    'myid, the dynamic file and the launcher environment are read with each file. Files whose server lists share a host count as one ensemble. Without files, those of this host are read, or with --connect ssh://HOST or --ensemble those of all members. Where dataDir does not exist, myid is not checked unless you pass --check-files.',
     'To accept a finding, pass --ignore or add the comment line "# zkops-ignore: CODE -- reason" to the file. The exit code is 1 if a remaining finding reaches the level of --fail-on.',
   ].join('\n\n')
   static override examples = [
+    example('Lint the server of this host.'),
+    example('Lint all members through ssh.', '-c ssh://zk1 --sudo'),
     example('Lint one file for 3.8.', 'conf/zoo.cfg --zookeeper 3.8'),
-    example('Lint all members, and check the files that they refer to.', 'members --check-files'),
-    example('Run in CI, with one finding ignored.', 'members --fail-on high --ignore config.no-autopurge'),
-    example('Print SARIF for code review tools.', 'members --format sarif'),
+    example(
+      'Run in CI, with one finding ignored, and print SARIF.',
+      'members --fail-on high --ignore config.no-autopurge --format sarif',
+    ),
   ]
   static override related = ['config explain', 'config diff', 'config fmt', 'config convert', 'roll config']
   static override completion = { configs: 'config' } as const

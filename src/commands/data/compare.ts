@@ -14,9 +14,9 @@ export default class DataCompare extends ZkopsCommand {
   static override description =
     'Run this when members disagree, before wiping any of them. It compares the logs record by record, and the restored trees, but not the sessions. Pass the directories of all members, or copies of them; observers do not count toward a majority.\n\nThe report shows whether the data is the same, conflicting and missing transactions, uncommitted tails, and who would win an election. A directory is recommended only if it is proven to have the committed writes of all others. Otherwise the report names the znodes at risk and the commands that save them.\n\nExits with 0 if all directories have the same tree at the same zxid and there is no warning. Otherwise exits with 1, also for copies that only end at different zxids.'
   static override examples = [
-    example('Compare two members.', 'members/1 members/2'),
-    example('Write an HTML report of where the histories diverge.', 'members/1 members/2 --html members.html'),
-    example('Include the tree digests, as JSON.', '--trees --json members/1 members/2'),
+    example('Compare all members through ssh.', '-c ssh://zk1 --sudo'),
+    example('Compare two copies.', 'members/1 members/2'),
+    example('Write an HTML report of where their histories diverge.', 'members/1 members/2 --html members.html'),
   ]
   static override related = ['log diff', 'ensemble divergence']
   static override archiveInputs = ['places', '--log-dir']

@@ -16,10 +16,16 @@ import { requireOnlyPaths } from '../../support/host-address.ts'
 export default class DataDoctor extends ZkopsCommand {
   static override summary = 'Diagnose why a server does not start, or what it would lose.'
   static override description =
-    "Simulate server startup from its files: snapshot choice, logs, gaps, digests, epoch files, permissions and configuration. Report whether the files load, the error message or the zxid and znode count, and any data that a start silently drops. Remedies are listed from least to most data loss.\n\nOn the server's host, or with --member, it also checks whether the ports are free. For other causes of a failed start, run zkops diagnose on the server's log.\n\nRun it before any doubtful start, because starting overwrites the evidence. Permissions and free space are checked for the server's user, not for the current one.\n\nNo files are changed. Exits with 1 if the server would not start or would lose data, if the outcome is uncertain, or on any warning that a healthy directory does not have."
+    "Simulate server startup from its files: snapshot choice, logs, gaps, digests, epoch files, permissions and configuration. Report whether the files load, the error message or the zxid and znode count, and any data that a start silently drops. Remedies are listed from least to most data loss.\n\nOn the server's host, or with an address or --member, it also checks whether the ports are free. For other causes of a failed start, run zkops diagnose on the server's log.\n\nRun it before any doubtful start, because starting overwrites the evidence. Permissions and free space are checked for the server's user, not for the current one.\n\nNo files are changed. Exits with 1 if the server would not start or would lose data, if the outcome is uncertain, or on any warning that a healthy directory does not have."
   static override examples = [
-    example('Check for every release that could have written the files.', 'version-2'),
-    example('Simulate a standalone 3.8.6 server, as JSON.', 'version-2 --zookeeper 3.8.6 --role standalone --json'),
+    example('Check the server of this host.'),
+    example('Check a member through ssh.', '-c ssh://zk1 --sudo'),
+    example('Check a container.', '-c docker://zk1'),
+    example('Check a member of an ensemble in zkops.yaml.', '--ensemble prod --member 2'),
+    example(
+      'Simulate a standalone 3.8.6 server on a copy, as JSON.',
+      'version-2 --zookeeper 3.8.6 --role standalone --json',
+    ),
     example(
       'Use a larger jute.maxbuffer, and search a peer for missing transactions.',
       'damaged --jvm-flag -Djute.maxbuffer=4194304 --peer version-2',

@@ -11,9 +11,10 @@ import { ZkopsError } from '../../support/errors.ts'
 export default class DataInit extends ChangeCommand {
   static override summary = 'Create the data directories and myid of a new member.'
   static override description =
-    'Create dataDir, dataLogDir, their version-2 directories and myid. When run as root, the new files get the owner of the parent directory. With --member, zkops stops, changes, starts and verifies that member through exec.\n\n--role first also creates the "initialize" marker next to the version-2 directory of the logs. With db.autocreate=false, a server without data votes only if it finds this marker.\n\nWARNING: use --role first only for the first start of a new ensemble, never for a member that joins, is replaced or returns.\n\nRefused (exit 5) if the directory already belongs to a member, or if the configuration does not list the id.'
+    'Create dataDir, dataLogDir, their version-2 directories and myid. When run as root, the new files get the owner of the parent directory. Without a path, zkops stops, changes, starts and verifies the member on this host, at the address, or in --member.\n\n--role first also creates the "initialize" marker next to the version-2 directory of the logs. With db.autocreate=false, a server without data votes only if it finds this marker.\n\nWARNING: use --role first only for the first start of a new ensemble, never for a member that joins, is replaced or returns.\n\nRefused (exit 5) if the directory already belongs to a member, or if the configuration does not list the id.'
   static override examples = [
-    example('Preview a member that joins an ensemble.', 'new-member --myid 4 --dry-run'),
+    example('Preview preparing the server of this host, whose disk was replaced.', '--myid 1 --dry-run'),
+    example('Preview the same through ssh.', '-c ssh://zk1 --sudo --dry-run'),
     example(
       'Preview a member of a new ensemble, with a separate log directory.',
       'new-member --log-dir new-logs --myid 1 --role first --dry-run',

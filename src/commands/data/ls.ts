@@ -12,8 +12,9 @@ export default class DataLs extends ZkopsCommand {
   static override description =
     'Show each file with its zxid range, allocated and used size, how it ends, and whether it is in the right directory. Report gaps in the zxid sequence, and mark with > the files that the newest release loads at startup.\n\nBy default only both ends of each log, and the snapshot bytes that a server checks first, are read. --verify reads every record and znode.\n\nExits with 1 on a warning or an error.'
   static override examples = [
-    example('List a data directory.', 'version-2'),
-    example('Read every record and znode, as JSON.', '--verify --json version-2'),
+    example('List the files of this host.'),
+    example('List those of a member through ssh.', '-c ssh://zk1 --sudo'),
+    example('Read every record and znode of a directory, as JSON.', 'version-2 --verify --json'),
   ]
   static override related = ['data purge', 'data doctor']
   static override archiveInputs = ['directory', '--config', '--log-dir']

@@ -23,12 +23,13 @@ export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
   static override description = [
     'Replace autopurge and PurgeTxnLog, which count snapshots without reading them and may delete the only valid one. --keep N keeps N valid snapshots and their logs. --keep-for keeps every point in that period restorable, except in gaps of the logs, such as a snapshot sync leaves.',
-    'Safe for cron on a live server (--execute), also through exec (--member). Only files older than the oldest kept snapshot are deleted, snapshots before logs. Files that a server did not name are never touched. The purge stops at a file that a process has open.',
+    'Safe for cron on a live server (--execute), also from another host. Only files older than the oldest kept snapshot are deleted, snapshots before logs. Files that a server did not name are never touched. The purge stops at a file that a process has open.',
     'Exits with 1 if damaged snapshots or a missing log prevent the purge. Refused (exit 5) if the logs are damaged or cannot be found.',
   ].join('\n\n')
   static override examples = [
-    example('Preview the files to delete.', 'members/2 --keep 1 --dry-run'),
-    example('Keep the last week restorable, as a nightly job.', 'members/2 --keep-for 7d --execute'),
+    example('Preview the files to delete on this host.', '--keep 3 --dry-run'),
+    example('Purge a member through ssh.', '--keep 3 -c ssh://zk1 --sudo --execute'),
+    example('Keep the last week of a directory restorable, as a nightly job.', 'members/2 --keep-for 7d --execute'),
   ]
   static override related = ['data ls', 'data doctor']
   static override args = { directory: DATA_DIRECTORY }

@@ -15,11 +15,12 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 export default class DataRepair extends ChangeCommand {
   static override summary = 'Repair a data directory as proposed by data doctor, with undo.'
   static override description =
-    'Apply a repair proposed by "zkops data doctor". Select it with --plan or --remedy (default: the first). With --member, zkops stops that member if that is safe, repairs it through exec, starts it and verifies its data. With a path, the server must be stopped, except for data.save-tree, which makes it write a snapshot.\n\nThe repair is simulated first. Original files are kept in zkops-undo, and "zkops data undo" restores them. If interrupted, run the same command again.\n\nWARNING: some repairs discard transactions. They are refused unless you accept the exact zxid range (--accept-loss, --confirm), or --ensemble or --connect shows that a quorum of the other members has those transactions.\n\nRepairs quarantine or rename files, or rebuild logs from verified records or from a peer. As a last resort they truncate the logs, replace a broken chain with one snapshot, or empty the member so that it resyncs. Exits with 1 if an error remains or the member is not verified, and with 5 if the repair is refused.'
+    'Apply a repair proposed by "zkops data doctor". Select it with --plan or --remedy (default: the first). zkops stops the member on this host, at the address or in --member if that is safe, then repairs, starts and verifies it. With a path, the server must be stopped, except for data.save-tree, which makes it write a snapshot.\n\nThe repair is simulated first. Original files are kept in zkops-undo, and "zkops data undo" restores them. If interrupted, run the same command again.\n\nWARNING: some repairs discard transactions. They are refused unless you accept the exact zxid range (--accept-loss, --confirm), or --ensemble or --connect shows that a quorum of the other members has those transactions.\n\nRepairs quarantine or rename files, or rebuild logs from verified records or from a peer. As a last resort they truncate the logs, replace a broken chain with one snapshot, or empty the member so that it resyncs. Exits with 1 if an error remains or the member is not verified, and with 5 if the repair is refused.'
   static override examples = [
-    example('Preview the first remedy.', 'broken --dry-run'),
-    example('Apply a specific remedy without a prompt.', 'broken --remedy log.header-short --execute'),
-    example('Stop, repair, start and verify a member.', '--ensemble prod --member 2'),
+    example('Preview the repair of the server on this host.', '--sudo --dry-run'),
+    example('Stop, repair, start and verify a member through ssh.', '-c ssh://zk1 --sudo --execute'),
+    example('Preview the repair of a member in zkops.yaml.', '--ensemble prod --member 1 --dry-run'),
+    example('Apply a specific remedy to a directory, without a prompt.', 'broken --remedy log.header-short --execute'),
   ]
   static override related = ['data doctor', 'data undo', 'data seed', 'epoch repair']
   static override args = { directory: DOCTOR_INPUT_ARG }

@@ -12,10 +12,11 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 export default class DataSeed extends ChangeCommand {
   static override summary = 'Create a missing snapshot by replaying complete logs.'
   static override description =
-    'Fix "No snapshot found, but there are log entries", caused by 3.4 data or by deleted or damaged snapshots. The logs are replayed from the first transaction and verified against their digests. This replaces snapshot.trust.empty, which also accepts incomplete logs.\n\nWith a path, the server must be stopped. With --member, zkops stops, changes, starts and verifies that member through exec. Logs without digests (3.4, 3.5) require --zookeeper, which determines the initial znodes. Unreadable snapshots are quarantined.\n\nRefused (exit 5) if an intact snapshot exists, or if the logs lack the first transaction or have a gap, damage or a digest mismatch.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
+    'Fix "No snapshot found, but there are log entries", caused by 3.4 data or by deleted or damaged snapshots. The logs are replayed from the first transaction and verified against their digests. This replaces snapshot.trust.empty, which also accepts incomplete logs.\n\nWith a path, the server must be stopped. Without a path, zkops stops, changes, starts and verifies the member on this host, at the address, or in --member. Logs without digests (3.4, 3.5) require --zookeeper, which determines the initial znodes. Unreadable snapshots are quarantined.\n\nRefused (exit 5) if an intact snapshot exists, or if the logs lack the first transaction or have a gap, damage or a digest mismatch.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
   static override examples = [
-    example('Preview the snapshot.', 'unseeded --zookeeper 3.8 --dry-run'),
-    example('Create the snapshot without a prompt.', 'unseeded --zookeeper 3.8 --execute'),
+    example('Preview the snapshot for the server of this host.', '--dry-run'),
+    example('Preview it for a member through ssh.', '-c ssh://zk1 --sudo --dry-run'),
+    example('Create the snapshot in a directory, without a prompt.', 'unseeded --zookeeper 3.8 --execute'),
   ]
   static override related = ['data doctor', 'data repair', 'data undo', 'epoch repair']
   static override args = { directory: DATA_DIRECTORY }

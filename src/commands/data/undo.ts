@@ -17,10 +17,11 @@ import { ZkopsError } from '../../support/errors.ts'
 export default class DataUndo extends ChangeCommand {
   static override summary = 'Undo a change to a data directory, byte for byte.'
   static override description =
-    'Undo "data repair", "data seed" or "epoch repair". Files get their old contents, modes, owners and times. If interrupted, run the command again. Refused (exit 5) while a server uses the directory, or after later changes.\n\nPass the directory and an undo id (default: the newest), or the undo bundle. With --member, the server is started only if its old files load without loss. --ensemble alone undoes "backup restore --install" on all members.'
+    'Undo "data repair", "data seed" or "epoch repair". Files get their old contents, modes, owners and times. If interrupted, run the command again. Refused (exit 5) while a server uses the directory, or after later changes.\n\nPass the directory and an undo id (default: the newest), or the undo bundle. Without a path, the server is started only if its old files load without loss. --ensemble alone undoes "backup restore --install" on all members.'
   static override examples = [
-    example('List the changes that can be undone.', '--list members/1'),
-    example('Preview undoing the newest change.', 'members/1 --dry-run'),
+    example('List the changes that can be undone on this host.', '--list'),
+    example('Preview undoing the newest change of a member.', '-c ssh://zk1 --sudo --dry-run'),
+    example('Preview it for a directory.', 'members/1 --dry-run'),
   ]
   static override related = ['data doctor', 'data repair', 'data seed', 'epoch repair']
   static override strict = false

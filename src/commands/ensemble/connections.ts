@@ -9,8 +9,8 @@ export default class EnsembleConnectionsCommand extends ZkopsCommand {
   static override description =
     'Group the connections of all members by client address: connections, sessions, queued requests, packets, age and members. Use it when clients are refused, or to find a connection leak. The connections of zkops itself are excluded.\n\nRequires the AdminServer, or the four-letter command cons on the plaintext and TLS client ports.\n\nExits with 1 if an address reaches 80% of maxClientCnxns (60 per client port by default), and with 4 if no member responds.'
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Show the five busiest clients, as JSON.', '--top 5 --json'),
+    example('Show the clients of the ensemble on this host.'),
+    example('Show the five busiest clients through one address, as JSON.', '-c zk1 --top 5 --json'),
   ]
   static override related = ['ensemble sessions', 'ensemble watches']
   static override flags = CLIENTS

@@ -17,9 +17,8 @@ export default class EnsembleDivergence extends ZkopsCommand {
     'Exit codes: 0 if the data is the same, 1 if it differs, 4 if not everything could be compared.',
   ].join('\n\n')
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Compare every znode, at a limited rate.', '--trees --rate 5000 --connect zk1:2181'),
-    example('Print the result as JSON.', '--json'),
+    example('Compare the members of the ensemble on this host.'),
+    example('Compare every znode through one address, at a limited rate.', '-c zk1 --trees --rate 5000'),
   ]
   static override related = ['log diff', 'data compare', 'znode export']
   static override flags = {

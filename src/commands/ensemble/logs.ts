@@ -26,8 +26,12 @@ export default class EnsembleLogs extends StreamCommand {
     'A terminal omits the lines of status queries and of your own zkops sessions, unless you pass --verbose. Exits with 1 if the log of a member cannot be read.',
   ].join('\n\n')
   static override examples = [
-    example('Show the latest lines of every member.'),
-    example('Show the problems of servers 1 and 2 in the last hour.', '1 2 --level warn --since 1h'),
+    example('Show the latest lines of the server on this host.'),
+    example(
+      'Show the problems of servers 1 and 2 in the last hour, through ssh.',
+      '1 2 --level warn --since 1h -c ssh://zk1 --sudo',
+    ),
+    example('Show the latest lines of all containers.', '-c docker://zk1'),
   ]
   static override related = ['diagnose', 'ensemble status', 'log tail']
   static override completion = { id: 'server' } as const

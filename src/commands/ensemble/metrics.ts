@@ -23,8 +23,8 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
     'Exits with 1 if a member does not answer, and with 4 if none responds.',
   ].join('\n\n')
   static override examples = [
-    example('Compare the latencies of all members.', 'avg_latency max_latency --connect zk1:2181'),
-    example('Print the settings that the servers run with.', '--command conf'),
+    example('Compare the latencies of all members.', 'avg_latency max_latency'),
+    example('Print the settings that the servers at an address run with.', '--command conf -c zk1'),
   ]
   static override related = ['ensemble status', 'ensemble top', 'health check']
   static override strict = false

@@ -10,8 +10,8 @@ export default class EnsemblePipeline extends ZkopsCommand {
   static override description =
     'Sample the metrics of all members twice, and show queue and processing time for each stage: admission, preparation, log sync, quorum acknowledgement, commit, apply and response. A slow disk shows in sync, slow followers in quorum, and an overloaded leader in prep.\n\nRequires ZooKeeper 3.6 or later, and mntr or the AdminServer.\n\nExits with 1 on a finding, and with 4 if no member responds.'
   static override examples = [
-    example('Measure for two seconds.', '--connect zk1:2181 --interval 2s'),
-    example('Measure for one second, as JSON.', '--json --interval 1s'),
+    example('Measure the ensemble of this host for two seconds.', '--interval 2s'),
+    example('Measure through one address, as JSON.', '-c zk1 --interval 1s --json'),
   ]
   static override related = ['ensemble status', 'ensemble top', 'health check']
   static override flags = {

@@ -11,8 +11,8 @@ export default class EnsembleSessionsCommand extends ZkopsCommand {
   static override description =
     'Show each session with its client, member, timeout and last operation. Requires the AdminServer, or the four-letter command cons on the plaintext and TLS client ports.\n\n--path finds the owner of an ephemeral znode, such as a lock, using a client session or --heavy.\n\n--heavy runs dump on one member, preferably the leader. It adds the ephemeral znodes of each session, and disconnected sessions that still own znodes, with their expiry times.'
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Include the ephemeral znodes of each session.', '--heavy --top 5'),
+    example('List the sessions of the ensemble on this host.'),
+    example('Include their ephemeral znodes, through one address.', '-c zk1 --heavy --top 5'),
     example('Find the owner of a znode, as JSON.', '--path /zookeeper --json'),
   ]
   static override related = ['ensemble connections', 'ensemble watches']

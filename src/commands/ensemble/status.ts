@@ -18,8 +18,10 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
   static override description =
     'Show the leader and followers, their lag and load, whether the ensemble can tolerate a failure, and any problems. One address is enough: the other members are discovered. For scripts and monitoring, use "zkops health check".\n\nMembers are queried through the AdminServer, four-letter commands or a client session. With the default whitelist (srvr only), the output names the missing data and the setting that enables it.\n\nExits with 1 on a warning or an error, and with 4 if no member responds.'
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Show the default ensemble of zkops.yaml, as JSON.', '--json'),
+    example('Show the ensemble of this host.'),
+    example('Discover the ensemble from one address.', '-c zk1'),
+    example('Reach it through a pod.', '-c kubectl://zk-0'),
+    example('Show an ensemble of zkops.yaml, as JSON.', '--ensemble prod --json'),
     {
       description: 'Poll every two seconds, as JSON lines.',
       command: 'timeout 10 <%= config.bin %> <%= command.id %> --watch --format jsonl | head -n 1',

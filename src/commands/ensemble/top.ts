@@ -21,13 +21,10 @@ export default class EnsembleTop extends StreamCommand {
   static override description =
     'Show request and transaction rates, latency, outstanding requests, connections and lag for each member, with recent trends and clients by address. An unresponsive member keeps its row, marked with the age of its data, and does not delay the others.\n\nKeys: s and r sort, / filters, p pauses, h shows help, q quits. Without a terminal, a table or JSON line is printed for each sample.\n\nClients are listed through cons or the AdminServer. The cost grows with the connection count, so members above --most-connections are skipped.'
   static override examples = [
-    {
-      description: 'Watch for ten seconds; in a pipe, each sample is a table.',
-      command: 'timeout 10 <%= config.bin %> <%= command.id %> --connect zk1:2181 | head -n 4',
-    },
+    example('Watch the ensemble of this host.'),
     example(
-      'Take two samples of the default ensemble, sorted by latency, as JSON lines.',
-      '--count 2 --interval 1s --sort latency --format jsonl',
+      'Take two samples through one address, sorted by latency, as JSON lines.',
+      '-c zk1 --count 2 --sort latency --format jsonl',
     ),
   ]
   static override related = ['ensemble status', 'ensemble pipeline', 'health check']

@@ -10,8 +10,8 @@ export default class EnsembleWatchesCommand extends ZkopsCommand {
   static override description =
     'Show the watch count of each member and, from 3.6, the number of watches triggered per change. Requires the AdminServer, or the four-letter commands wchs and mntr.\n\n--heavy runs wchp on every member to find the most watched paths and the sessions with the most watches. Servers list only data and exists watches; child watches are only counted. A path counts once per session, however many watchers the client registered.'
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Show the most watched paths.', '--heavy --top 5'),
+    example('Count the watches of the ensemble on this host.'),
+    example('Show the most watched paths, through one address.', '-c zk1 --heavy --top 5'),
     example('Find the sessions that watch a znode, as JSON.', '--heavy --path /zookeeper --json'),
   ]
   static override related = ['ensemble connections', 'ensemble sessions']

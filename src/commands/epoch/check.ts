@@ -8,8 +8,9 @@ export default class EpochCheck extends EpochShow {
   static override description =
     'Run the analysis of "zkops epoch show" and set the exit code, for scripts or before a start.\n\nExits with 0 if all epoch files are consistent, and with 1 if a member would refuse to start or has a suspicious epoch.'
   static override examples = [
-    example('Check one directory.', 'version-2'),
-    example('Check several members, as JSON.', '--json members/1 members/2'),
+    example('Check the server of this host.'),
+    example('Check a member through ssh.', '-c ssh://zk1 --sudo'),
+    example('Check several directories, as JSON.', 'members/1 members/2 --json'),
   ]
   static override related = ['epoch show', 'epoch repair']
 

@@ -11,11 +11,12 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 export default class EpochRepair extends ChangeCommand {
   static override summary = "Repair currentEpoch and acceptedEpoch from a member's data."
   static override description =
-    "Use this when a member refuses to start because of its epoch files. currentEpoch is set to the epoch of the last zxid, never higher, and acceptedEpoch is only raised. Pass other members' directories after the first to confirm the epoch and preserve the epochs that they accepted.\n\nThe old files are kept in zkops-undo, next to version-2. Nothing is changed if the server would fix the files itself. With --member, zkops stops, changes, starts and verifies that member through exec.\n\nRefused (exit 5) while a server uses the directory, or if the data does not establish the epoch. The snapshot and later logs must replay without damage, gaps or digest mismatches. Data of an epoch above acceptedEpoch or above all other members may be foreign, and needs --accept-loss."
+    "Use this when a member refuses to start because of its epoch files. currentEpoch is set to the epoch of the last zxid, never higher, and acceptedEpoch is only raised. Pass other members' directories after the first to confirm the epoch and preserve the epochs that they accepted.\n\nThe old files are kept in zkops-undo, next to version-2. Nothing is changed if the server would fix the files itself. Without a path, zkops stops, changes, starts and verifies the member on this host, at the address, or in --member.\n\nRefused (exit 5) while a server uses the directory, or if the data does not establish the epoch. The snapshot and later logs must replay without damage, gaps or digest mismatches. Data of an epoch above acceptedEpoch or above all other members may be foreign, and needs --accept-loss."
   static override examples = [
-    example('Preview the repair.', 'members/1 --dry-run'),
+    example('Preview the repair of the server on this host.', '--dry-run'),
+    example('Preview it for a member through ssh.', '-c ssh://zk1 --sudo --dry-run'),
     example(
-      'Repair the first member using the epochs of the second, without a prompt.',
+      'Repair the first directory using the epochs of the second, without a prompt.',
       'members/1 members/2 --execute',
     ),
   ]

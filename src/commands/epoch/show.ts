@@ -9,8 +9,9 @@ export default class EpochShow extends ZkopsCommand {
   static override description =
     'A member starts only if epoch of the last zxid <= currentEpoch <= acceptedEpoch, and leader election compares currentEpoch before data. Use this when a member does not start or join, or before restoring a directory. Pass all members to find outliers. Standalone servers ignore these files.\n\nThe last zxid comes from the newest snapshot and the later logs. Long logs are read only at both ends; "zkops data doctor" reads everything. For the times of earlier epochs, see "zkops help logs".'
   static override examples = [
-    example('Show two members.', 'members/1 members/2'),
-    example('Print the result as JSON.', '--json version-2'),
+    example('Show the server of this host.'),
+    example('Show a member through ssh, as JSON.', '-c ssh://zk1 --sudo --json'),
+    example('Show two directories.', 'members/1 members/2'),
   ]
   static override related = ['epoch check', 'epoch repair']
   static override archiveInputs = ['places', '--config', '--log-dir']

@@ -14,8 +14,11 @@ export default class HealthCanary extends NagiosCommand {
   static override description =
     'On each member, create an ephemeral znode, read it from another member after a sync, update it under a watch, and delete it. Each step is timed. --performance runs many rounds on all members concurrently. Thresholds come from zkops.yaml (such as canary-create); --warn and --critical override them.\n\nIt uses the native client if that is installed and the connection needs neither TLS nor SASL, and the built-in client otherwise. ZKOPS_CLIENT forces one of them.\n\nWrites a few transactions per member. Test znodes are removed, even on interruption; after a kill, they expire with the session or the next run removes them. Other znodes, including those of a concurrent canary, are never touched.\n\nExit codes: 0 if ok, 4 if no member responds, otherwise 1. With --format nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN.'
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Check latency percentiles, as JSON.', '--performance --rounds 20 --warn create-p99=2s --json'),
+    example('Test the ensemble of this host.'),
+    example(
+      'Check latency percentiles through one address, as JSON.',
+      '-c zk1 --performance --rounds 20 --warn create-p99=2s --json',
+    ),
     example('Run as a Nagios plugin.', '--format nagios --warn create=800ms --critical create=3s'),
   ]
   static override related = ['health check', 'health network', 'health certs', 'health forecast']

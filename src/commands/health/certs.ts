@@ -15,9 +15,9 @@ export default class HealthCerts extends ZkopsCommand {
   static override description =
     'Inspect the certificates on the client, quorum, election and AdminServer ports, and the key and trust stores in zoo.cfg (JKS, PKCS12, PEM). Report expiry dates, host name mismatches, members that do not trust each other, and servers that present a different certificate than their store holds.\n\nQuorum and election ports are probed only if zoo.cfg or --quorum-tls shows that they use TLS. Each probe is one handshake, which the server may log as a disconnect. Store passwords are never printed.\n\nFILES are certificates (PEM, DER), stores or configurations. With only FILES, no server is contacted. A certificate is verified against --tls-ca and --tls-servername, if given.\n\nExits with 0 only if the result is OK, with 4 if no port responds and there is no store, and otherwise with 1.'
   static override examples = [
-    example('Check the default ensemble of zkops.yaml.'),
-    example('Check the stores of one member and the ports of all members.', '--config conf/zoo.cfg'),
-    example('Check files only, as JSON.', 'conf/zoo.cfg --warn-before 60d --json'),
+    example('Check the stores of this host and the ports of all members.'),
+    example('Check all members through ssh.', '-c ssh://zk1 --sudo'),
+    example('Check a certificate file, as JSON.', 'server.pem --warn-before 60d --json'),
   ]
   static override related = ['health check', 'health canary', 'health network', 'health forecast']
   static override completion = { files: 'file' } as const

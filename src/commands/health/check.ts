@@ -22,20 +22,20 @@ type HealthFlags = FlagValues<typeof HEALTH>
 export default class HealthCheck extends NagiosCommand {
   static override summary = 'Check ensemble health, for cron, Nagios, Prometheus or Kubernetes.'
   static override description =
-    'Query all members and report ok, warning or critical. The rules cover unavailable members, quorum loss, failure tolerance, latency, limits, errors, the age of backups, and differences in configuration, epoch or data. A rule without its data is reported as not checked. No znode is written.\n\nRestarts, elections, counter changes and zxid regressions are detected with a state file. One is kept for ensembles in zkops.yaml, or with --state; with only --connect, no file is written. Without one, --changes prints every fault on every run.\n\nExit codes: 0 if ok, 4 if no member responds, otherwise 1. With --format nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. With --format prometheus, the status does not affect the exit code.'
+    'Query all members and report ok, warning or critical. The rules cover unavailable members, quorum loss, failure tolerance, latency, limits, errors, the age of backups, and differences in configuration, epoch or data. A rule without its data is reported as not checked. No znode is written.\n\nRestarts, elections, counter changes and zxid regressions are detected with a state file. One is kept for this host, for an address such as ssh://HOST, and for ensembles in zkops.yaml. With only client ports in --connect, pass --state. Without one, --changes prints every fault on every run.\n\nExit codes: 0 if ok, 4 if no member responds, otherwise 1. With --format nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. With --format prometheus, the status does not affect the exit code.'
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Report only when a fault begins or ends.', '--changes --state changes.json && echo healthy'),
+    example('Check the ensemble of this host.'),
+    example('Also check the hosts of all members, through ssh.', '-c ssh://zk1 --sudo'),
+    example('Write an HTML report on an ensemble of zkops.yaml.', '--ensemble prod --html health.html'),
+    example('Report only when a fault begins or ends.', '--changes && echo healthy'),
     example(
-      'Run as a Nagios plugin, with a custom threshold.',
-      '--format nagios --warn avg-latency=80ms --state check.json',
+      'Run as a Nagios plugin on client ports, with a custom threshold.',
+      '-c zk1 --format nagios --warn avg-latency=80ms --state check.json',
     ),
     example(
       'Write metrics for the Prometheus textfile collector.',
       '--format prometheus --output zookeeper.prom && cat zookeeper.prom',
     ),
-    example('Write an HTML report.', '--connect zk1:2181 --html health.html'),
-    example('Print the result as JSON.', '--json'),
   ]
   static crontab = NARROW_CRONTAB
   static override related = ['ensemble status', 'diagnose', 'health canary', 'health network', 'health forecast']

@@ -14,8 +14,8 @@ export default class HealthForecast extends ZkopsCommand {
   static override description =
     'Estimate, with a confidence level, when the zxid or sequential znode counters overflow, the disk fills, the snapshot outgrows initLimit, the tree outgrows the heap, and certificates expire. Nothing is written.\n\nFor running members, rates come from the health check state (hourly samples, kept for a week), or else from two samples taken --interval apart. For a DIRECTORY, they come from its logs and snapshots, and no server is contacted; pass --config to include limits, heap and certificates.\n\nExits with 1 if a limit is within the warning threshold, and with 4 if no member responds.'
   static override examples = [
-    example('Forecast from the health check history of the default ensemble.'),
-    example('Forecast from two samples.', '--connect zk1:2181 --interval 2s'),
+    example('Forecast for the ensemble of this host.'),
+    example('Forecast from two samples, through one address.', '-c zk1 --interval 2s'),
     example('Forecast from a data directory, as JSON.', 'version-2 --json'),
   ]
   static override related = ['health check', 'health canary', 'health network', 'health certs']

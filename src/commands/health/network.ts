@@ -8,10 +8,11 @@ import { networkText } from '../../render/health/network.ts'
 export default class HealthNetwork extends ZkopsCommand {
   static override summary = 'Test network connectivity between members.'
   static override description =
-    'Probe the client, quorum and election ports of all members, from this machine and, through "exec" in zkops.yaml, from every member. This finds one-way firewalls, wrong addresses, inconsistent DNS and hung processes. Use it when a member does not join or stays LOOKING, or before moving members.\n\nEach probe is one TCP handshake without data, so TLS ports are not disturbed; servers log a few lines about it. Only the leader listens on its quorum port, so a refused connection is normal on the others.\n\nExits with 1 on a problem, and with 4 if no port is reachable.'
+    'Probe the client, quorum and election ports of all members, from this machine or, with an address such as ssh://HOST or "exec" in zkops.yaml, from every member. This finds one-way firewalls, wrong addresses, inconsistent DNS and hung processes. Use it when a member does not join or stays LOOKING, or before moving members.\n\nEach probe is one TCP handshake without data, so TLS ports are not disturbed; servers log a few lines about it. Only the leader listens on its quorum port, so a refused connection is normal on the others.\n\nExits with 1 on a problem, and with 4 if no port is reachable.'
   static override examples = [
-    example('Probe from this machine only, starting from one address.', '--connect zk1:2181'),
-    example('Probe from every member that has "exec" in zkops.yaml.', '--json'),
+    example('Probe from this host only.'),
+    example('Probe from every member, through ssh.', '-c ssh://zk1 --sudo'),
+    example('Probe from the members of an ensemble in zkops.yaml, as JSON.', '--ensemble prod --json'),
   ]
   static override related = ['health check', 'health canary', 'health certs', 'health forecast']
   static override flags = {

@@ -8,10 +8,10 @@ import { scopeText, silenceText } from '../../render/health/maintenance.ts'
 export default class HealthSilence extends ZkopsCommand {
   static override summary = 'Silence health check alerts during maintenance.'
   static override description =
-    'During the window, health check still reports unavailable members, restarts, elections and high latency, but they do not affect its status. Quorum loss, no response at all, two leaders, and lost or diverged data are never silenced. The window expires automatically. Without flags, show the current window.\n\nWith --shared, the window applies to the checks of all users on this host. Otherwise it applies to your own checks of an ensemble in zkops.yaml, or to checks with the same --state.'
+    'During the window, health check still reports unavailable members, restarts, elections and high latency, but they do not affect its status. Quorum loss, no response at all, two leaders, and lost or diverged data are never silenced. The window expires automatically. Without flags, show the current window.\n\nWith --shared, the window applies to the checks of all users on this host. Otherwise it applies to your own checks of the same target. With only client ports in --connect, it needs the --state of those checks.'
   static override examples = [
     example('Silence alerts for 30 minutes.', "--for 30m --why 'kernel update, server by server'"),
-    example('Show the current window.'),
+    example('Show the current window of the ensemble at an address.', '-c ssh://zk1 --sudo'),
     example('End the window now.', '--end'),
   ]
   static override related = ['maintenance start', 'maintenance end']

@@ -19,7 +19,8 @@ export default class InspectClickHouse extends InspectCommand {
   static override description =
     'Check replicated tables, Replicated databases and ON CLUSTER tasks. Report replicas that are read-only, lost, half-dropped or lagging, unfinished mutations, and block counters that are behind the parts. Tables without problems are only counted; --json lists them all, and --root shows one.\n\n--history adds the replicas that left and returned, and each change of leader.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error.'
   static override examples = [
-    example('Check the tables in a data directory.', 'version-2'),
+    example('Check the tables in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show when replicas left and returned.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'log history']

@@ -10,7 +10,8 @@ export default class InspectElections extends InspectCommand {
   static override description =
     "Find Curator's LeaderLatch, ZooKeeper's election recipe and the master-worker pattern (/master and /workers). LeaderSelector and kazoo's Election look like locks, so they are shown only if --root is exactly their path.\n\n--history adds each change of leader, its cause and the time without one.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error."
   static override examples = [
-    example('Show all elections in a data directory.', 'version-2'),
+    example('Show the elections in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show every change of leader.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'inspect locks', 'inspect hdfs', 'inspect yarn']

@@ -9,7 +9,8 @@ export default class InspectHbase extends InspectCommand {
   static override description =
     'Find HBase clusters under any parent znode. Show the active and backup masters, the region servers, those that are draining, the location and state of hbase:meta, and the replication peers.\n\n--history adds each change of master, and the region servers that joined and left.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error.'
   static override examples = [
-    example('Show the clusters in a data directory.', 'version-2'),
+    example('Show the clusters in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show every change of master.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'inspect hdfs', 'log history']

@@ -9,7 +9,8 @@ export default class InspectHdfs extends InspectCommand {
   static override description =
     "Compare the failover controllers' lock with the breadcrumb of the last active NameNode. A NameNode is active only if both name it. Report nameservices without an active NameNode, and failovers that wait for fencing.\n\n--history adds each failover, its cause and the time without an active NameNode.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error."
   static override examples = [
-    example('Show the nameservices in a data directory.', 'version-2'),
+    example('Show the nameservices in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show every failover.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'inspect yarn', 'inspect hbase']

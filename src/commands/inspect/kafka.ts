@@ -9,7 +9,8 @@ export default class InspectKafka extends InspectCommand {
   static override description =
     'Find Kafka clusters under any chroot. Show the controller, the brokers, the KRaft migration state, and the partitions that are offline, under-replicated, below min.insync.replicas or being reassigned. --json also lists every partition.\n\n--history adds each change of controller, and the brokers that joined and left.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error.'
   static override examples = [
-    example('Show the clusters in a data directory.', 'version-2'),
+    example('Show the clusters in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Find the controller as of a zxid, and its predecessors.', 'version-2 --at 0x188 --history'),
   ]
   static override related = ['inspect', 'log history']

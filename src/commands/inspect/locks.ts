@@ -10,7 +10,8 @@ export default class InspectLocks extends InspectCommand {
   static override description =
     "Find the mutexes, read-write locks and semaphores of Curator, kazoo and ZooKeeper's recipes. Show holders and waiters in order, with session, age and fencing token. Live, also show client addresses and check for a herd effect, if the servers expose them.\n\n--history adds hold and wait times, and who broke a lock.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error."
   static override examples = [
-    example('Show all locks in a data directory.', 'version-2'),
+    example('Show the locks in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show hold and wait times in a subtree.', 'version-2 --root /app --history'),
   ]
   static override related = ['inspect', 'inspect elections', 'ensemble sessions', 'ensemble watches']

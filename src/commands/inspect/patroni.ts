@@ -9,7 +9,8 @@ export default class InspectPatroni extends InspectCommand {
   static override description =
     'Report clusters without a leader and why, including "waiting for leader to bootstrap", and members that are down, lag or do not replicate. Each Citus group is listed as a cluster.\n\n--history adds each change of the primary with its cause and the time without a leader, and the members that left and returned.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error.'
   static override examples = [
-    example('Check the clusters in a data directory.', 'version-2'),
+    example('Check the clusters in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show every failover.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'log history']

@@ -14,7 +14,8 @@ export default class InspectPulsar extends InspectCommand {
   static override description =
     'Report clusters without a broker or leader, topics with missing ledgers, bookies that are down or read-only, under-replicated and unavailable ledgers, stopped auto-recovery, and a ledger id generator that is behind. BookKeeper is also found without Pulsar. --json lists every bundle and topic.\n\n--history adds changes of the leader and auditor, and brokers and bookies leaving and returning.\n\nWithout DIR, the running ensemble is read, including the metadata of every ledger. Read-only. Exits with 1 on a warning or an error.'
   static override examples = [
-    example('Show the clusters in a data directory.', 'version-2'),
+    example('Show the clusters in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show when brokers and bookies left.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'znode get']

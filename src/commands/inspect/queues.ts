@@ -10,7 +10,8 @@ export default class InspectQueues extends InspectCommand {
   static override description =
     "Find the queues of Curator, kazoo and ZooKeeper's recipe. Show the number of items, how many are taken, the item that a consumer gets next, and the age of the oldest. An empty queue cannot be recognized and is not listed.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error."
   static override examples = [
-    example('Show all queues in a data directory.', 'version-2'),
+    example('Show the queues in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show the queues as of a zxid, as JSON.', 'version-2 --at 0x188 --json'),
   ]
   static override related = ['inspect', 'inspect locks', 'snapshot du']

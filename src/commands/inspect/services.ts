@@ -9,7 +9,8 @@ export default class InspectServices extends InspectCommand {
   static override description =
     'Find the services of Curator discovery, Spring Cloud and Dubbo, and show the address, state and session of each instance. Payloads and URL parameters are not printed, because they can contain credentials.\n\n--history adds the instances that joined and left, with the cause.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error.'
   static override examples = [
-    example('List all services in a data directory.', 'version-2'),
+    example('List the services in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show which instances joined and left.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'ensemble sessions']

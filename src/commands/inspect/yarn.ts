@@ -9,7 +9,8 @@ export default class InspectYarn extends InspectCommand {
   static override description =
     "Compare the elector's lock with the breadcrumb of the last active ResourceManager, or read the LeaderLatch of the Curator-based elector. Report clusters without an active ResourceManager.\n\n--history adds each failover, its cause and the time without an active ResourceManager.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error."
   static override examples = [
-    example('Show the clusters in a data directory.', 'version-2'),
+    example('Show the clusters in the ensemble of this host.'),
+    example('Read them through one address.', '-c zk1'),
     example('Show every failover.', 'version-2 --history'),
   ]
   static override related = ['inspect', 'inspect hdfs']

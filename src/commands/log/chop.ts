@@ -13,8 +13,11 @@ export default class LogChop extends ChangeCommand {
   static override description =
     'Write every transaction up to and including --to-zxid to a new directory, with each log named after its first zxid. The plan lists the transactions and znodes that are dropped. The source logs are only read.\n\nWARNING: remove snapshots newer than that zxid before starting a server on the result, or they restore the dropped transactions.\n\nRefused (exit 5) if no record has that zxid, or if the logs are damaged before it.'
   static override examples = [
-    example('Preview what is kept and dropped.', 'version-2 --to-zxid 0x190 --output chopped --dry-run'),
-    example('Write the truncated logs without a prompt.', 'version-2 --to-zxid 0x190 --output chopped --execute'),
+    example('Preview what is kept of the logs of this host.', '--to-zxid 0x100000002 --output chopped --dry-run'),
+    example(
+      'Write the truncated logs of a directory, without a prompt.',
+      'version-2 --to-zxid 0x190 --output chopped --execute',
+    ),
   ]
   static override related = ['log verify', 'log salvage', 'log patch', 'data doctor', 'snapshot build']
   static override archiveInputs = ['files', '--config', '--log-dir']

@@ -14,6 +14,7 @@ export default class LogDiff extends ZkopsCommand {
   static override description =
     "Report the first conflicting zxid, the transactions that only one side has, and the likely cause. Use it before trusting or wiping a member's data, or after a digest mismatch. Padding, file boundaries and equivalent encodings (failed multis, digests, closeSession paths) are ignored.\n\nThe verdict is identical, prefix (one side starts later, ends earlier or had a snapshot sync), hole (a gap) or diverged. Snapshots next to the logs, or in --data-a and --data-b, distinguish a gap from a snapshot sync. Epoch files, which also affect elections, are not read.\n\nExits with 0 if the logs are identical and intact, with 3 if one side is unreadable, and otherwise with 1."
   static override examples = [
+    example('Compare two members through ssh.', '--member 1,2 -c ssh://zk1 --sudo'),
     example('Compare two directories.', 'version-2 damaged'),
     example('Compare two logs, as JSON.', '--json version-2/log.1 damaged/log.1'),
   ]

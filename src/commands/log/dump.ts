@@ -19,10 +19,13 @@ export default class LogDump extends StreamCommand {
   static override description =
     "Print exactly the records that a server would read, in zxid order across files, in constant memory and without a JVM. Accepts data, version-2 and backup directories, gzip or snappy files, and a backup repository with --repo.\n\n--decode recognizes JSON, text, integers, gzip, zlib, snappy, Java objects, HBase and Hadoop messages, Curator queue items, and ZooKeeper's configuration and quotas. For other formats, pass --decode-with a program that reads one value from stdin.\n\nDamage that ends a log early is reported on stderr with file and offset, and the exit code is 3. An incomplete last record, as left by a crash, is only a note."
   static override examples = [
-    example('Dump one log.', 'version-2/log.1'),
-    example('Print every change under a path, as JSON lines.', "--path '/app/**' --format jsonl version-2"),
-    example('Print failed requests.', '--errors version-2'),
-    example('Decode JSON, text, compressed and other values.', "--decode --path '/app/**' version-2"),
+    example('Dump the logs of this host.'),
+    example('Print the failed requests of a member, through ssh.', '--errors -c ssh://zk1 --sudo'),
+    example('Print those of a member in zkops.yaml.', '--errors --ensemble prod --member 2'),
+    example(
+      'Decode the changes under a path in one log, as JSON lines.',
+      "version-2/log.1 --decode --path '/app/**' --format jsonl",
+    ),
     example(
       'Export one row per operation for DuckDB, Spark or Trino; see "zkops help parquet".',
       '--format parquet --output history.parquet version-2',

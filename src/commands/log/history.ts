@@ -20,9 +20,12 @@ export default class LogHistory extends ZkopsCommand {
   static override description =
     'Print each change with its zxid, time, session, data diff, versions and ACL. Deletions show their cause: a request, a multi, a closed or expired session, an empty container, or a TTL. State before the first available record is shown as unknown.\n\n--audit adds the user and client address from the audit logs of all members (3.6 and later).\n\nAn empty history exits with 0 and prints the searched zxid range to stderr. A damaged log is read up to the damage, and the exit code is 3.'
   static override examples = [
-    example('Show the history of one znode.', '/app/data/v4 version-2'),
-    example('Show the history of a subtree, as JSON lines.', '--recursive --format jsonl /app/data version-2'),
-    example('Find who deleted a znode.', '/app/queue/item-0000000001 version-2 --audit zookeeper_audit.log'),
+    example('Show the history of a znode in the logs of this host.', '/app/config'),
+    example('Show that of a subtree, through ssh.', '/app --recursive -c ssh://zk1 --sudo'),
+    example(
+      'Find who deleted a znode, in a copy of the logs.',
+      '/app/queue/item-0000000001 version-2 --audit zookeeper_audit.log',
+    ),
   ]
   static override related = ['log dump', 'log session', 'snapshot show', 'znode restore', 'snapshot build']
   static override completion = { znode: 'znode' } as const

@@ -13,8 +13,11 @@ export default class LogPatch extends ChangeCommand {
   static override description =
     "Salvage the logs into a new directory, and fill damaged or missing ranges from a peer. The source logs are only read. Gaps that no peer can fill remain and are reported.\n\nTo avoid mixing histories, a gap is filled only if the peer has identical records on both sides and every transaction between them. Damaged records at the end are replaced if the peer's have the same lengths and checksums."
   static override examples = [
-    example('Preview what a healthy member can supply.', 'damaged/log.1 --from version-2 --output patched --dry-run'),
-    example('Write the patched logs.', 'damaged/log.1 --from version-2 --output patched --execute'),
+    example(
+      "Preview what a copy of another member's logs can supply to this host.",
+      '--from peer --output patched --dry-run',
+    ),
+    example('Patch one log.', 'damaged/log.1 --from version-2 --output patched --execute'),
   ]
   static override related = ['log verify', 'log salvage', 'log chop', 'data doctor']
   static override completion = { '--from': 'file' } as const

@@ -12,8 +12,8 @@ export default class LogSalvage extends ChangeCommand {
   static override description =
     'Write all valid records, including those after the damage, to new logs that a server can read. A record is kept only if its stored checksum matches. Damaged bytes are saved with their offsets, and lost or unknown zxids are reported. The source logs are only read.\n\nWARNING: a server started on logs with a gap serves wrong data. Fill the gap with "zkops log patch", or resync the member.'
   static override examples = [
-    example('Preview what can be salvaged.', 'damaged/log.1 --output salvaged --dry-run'),
-    example('Write the salvaged logs.', 'damaged/log.1 --output salvaged --execute'),
+    example('Preview what can be salvaged from the logs of this host.', '--output salvaged --dry-run'),
+    example('Salvage one log.', 'damaged/log.1 --output salvaged --execute'),
   ]
   static override related = ['log verify', 'log patch', 'log chop', 'data doctor']
   static override archiveInputs = ['files', '--config', '--log-dir']

@@ -26,12 +26,9 @@ export default class LogSession extends ZkopsCommand {
   static override description =
     'Print the transactions of a session, then its start time, timeout, how it ended (closed or expired), and its ephemeral znodes with what removed each.\n\n--list shows all sessions with counts, and treats every argument as a log location. JSON lines and CSV contain only the transactions or the list; --json contains everything.\n\nAn unknown session exits with 0 and prints the searched zxid range to stderr. A damaged log is read up to the damage, and the exit code is 3.'
   static override examples = [
-    example('List all sessions.', '--list version-2'),
-    example('Show one session.', '0x100004bec300000 version-2'),
-    {
-      description: 'List sessions that have not ended, as JSON lines.',
-      command: `<%= config.bin %> <%= command.id %> --list --format jsonl version-2 | grep '"ended":null'`,
-    },
+    example('List all sessions in the logs of this host.', '--list'),
+    example('List those of a member through ssh, as JSON lines.', '--list --format jsonl -c ssh://zk1 --sudo'),
+    example('Show one session in a directory.', '0x100004bec300000 version-2'),
   ]
   static override related = ['log dump', 'log tail', 'log stat', 'log history']
   static override archiveInputs = ['files', '--config', '--log-dir']

@@ -22,13 +22,13 @@ export default class LogStat extends ZkopsCommand {
   static override description =
     'Report counts and bytes by type, path prefix, path and session, failed requests by error code, rates over time, the largest records, and disk usage. For the times of elections, see "zkops help logs".\n\nA record counts in full, once for each distinct path that it writes, including paths in a multi or closeSession; checks and failed operations write none. Memory use is constant: with very many paths, the lists become estimates with an error bound, unless you pass --exact.\n\nA damaged log is counted as far as a server would read it, and the exit code is 3.'
   static override examples = [
-    example('Find the heaviest writers.', 'version-2'),
+    example('Find the heaviest writers in the logs of this host.'),
     example(
-      'Group by top-level path since a given time, as JSON.',
-      '--depth 1 --since 2020-01-01T00:00Z --json version-2',
+      'Group the last day of a member by top-level path, through ssh.',
+      '--depth 1 --since 1d -c ssh://zk1 --sudo',
     ),
-    example('Write an HTML report.', '--html writes.html version-2'),
-    example('Export every written path as CSV.', '--exact --top 1000000 --format csv version-2'),
+    example('Write an HTML report on a directory.', 'version-2 --html writes.html'),
+    example('Export every written path as CSV.', 'version-2 --exact --top 1000000 --format csv'),
   ]
   static override related = ['log dump', 'log tail', 'log history', 'log session']
   static override archiveInputs = ['files', '--config', '--log-dir']

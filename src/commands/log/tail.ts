@@ -19,8 +19,8 @@ export default class LogTail extends StreamCommand {
   static override description =
     'Print the last records in the format of "zkops log dump". --follow then prints each new record once it is complete, across log rollovers. If you pass a log file, it starts there and continues with newer logs in the same directory.\n\nSafe on a running server. Truncation by a new leader, a zxid jump (snapshot sync) and a damaged tail are reported on stderr.'
   static override examples = [
-    example('Print the last ten transactions.', 'version-2'),
-    example('Print the last five failed requests.', '-n 5 --errors version-2'),
+    example('Print the last ten transactions of this host.'),
+    example('Print the last five failed requests of a member, through ssh.', '-n 5 --errors -c ssh://zk1 --sudo'),
     {
       description: 'Follow changes under a path, as JSON lines.',
       command:

@@ -12,8 +12,9 @@ export default class LogVerify extends ZkopsCommand {
   static override description =
     'Check the checksum, end marker and body of every record, the zxid order and the file names, and find data after the end of a log that a server would silently drop. Each finding states how each release reacts.\n\nUse it on backups, before a start, or when a server does not start. Safe on a running server.\n\nThe verdict is clean (exit 0), torn (only the last record is incomplete, as after a crash; exit 1) or damaged (exit 1).'
   static override examples = [
-    example('Verify one log.', 'version-2/log.185'),
-    example('Verify all logs in a directory, as JSON.', '--json version-2'),
+    example('Verify the logs of this host.'),
+    example('Verify those of a member through ssh.', '-c ssh://zk1 --sudo'),
+    example('Verify one log, as JSON.', 'version-2/log.185 --json'),
   ]
   static override related = ['log salvage', 'log patch', 'log chop', 'data doctor']
   static override archiveInputs = ['files', '--config', '--log-dir']

@@ -7,7 +7,10 @@ export default class MaintenanceEnd extends ZkopsCommand {
   static override summary = 'End a maintenance window.'
   static override description =
     'End and show the window that "zkops maintenance start" or "zkops health silence" started. Health checks report all findings at full severity again.\n\nExits with 0 even if no window was active.'
-  static override examples = [example('End the window.'), example('Print the result as JSON.', '--json')]
+  static override examples = [
+    example('End the window.'),
+    example('End that of the ensemble at an address, as JSON.', '-c ssh://zk1 --sudo --json'),
+  ]
   static override related = ['health silence', 'maintenance start']
   static override flags = {
     ...LIVE,

@@ -8,10 +8,10 @@ import { maintenanceText, scopeText } from '../../render/health/maintenance.ts'
 export default class MaintenanceStart extends ZkopsCommand {
   static override summary = 'Start a maintenance window.'
   static override description =
-    'During the window, unavailable members, restarts, elections and high latency do not affect the status of health check. Quorum loss, no response at all, two leaders and data loss always do. The window expires automatically. It replaces any active window, which is shown. "zkops health silence --for" is equivalent.\n\nWith --shared, the window applies to the checks of all users on this host. Otherwise it applies to your own checks of an ensemble in zkops.yaml, or to checks with the same --state.'
+    'During the window, unavailable members, restarts, elections and high latency do not affect the status of health check. Quorum loss, no response at all, two leaders and data loss always do. The window expires automatically. It replaces any active window, which is shown. "zkops health silence --for" is equivalent.\n\nWith --shared, the window applies to the checks of all users on this host. Otherwise it applies to your own checks of the same target. With only client ports in --connect, it needs the --state of those checks.'
   static override examples = [
     example('Start a one-hour window for a rolling restart.', "--for 1h --why 'kernel update, server by server'"),
-    example('Start a window and print it as JSON.', "--for 30m --why 'new disks' --json"),
+    example('Start a window for the ensemble at an address.', "--for 30m --why 'new disks' -c ssh://zk1 --sudo"),
   ]
   static override related = ['maintenance end', 'health silence', 'health check', 'roll restart']
   static override flags = {

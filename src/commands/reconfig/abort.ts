@@ -11,8 +11,8 @@ export default class ReconfigAbort extends ZkopsCommand {
   static override description =
     'Close the journal so that another change can start. After --install, a joiner that has not become a member is stopped and disabled (exit 1 if that fails). Other completed steps stay in effect, and the command that undoes them is printed.\n\nRun "zkops reconfig show" first: a step that was started may have taken effect.'
   static override examples = [
-    example('Abort the newest change of the default ensemble.'),
-    example('Select the ensemble by address, and print JSON.', '--connect zk1:2181 --json'),
+    example('Abort the newest change.'),
+    example('Select the ensemble by address, and print JSON.', '-c zk1 --json'),
   ]
   static override related = ['reconfig status', 'reconfig resume']
   static override completion = { '--journal': 'nothing' } as const

@@ -10,20 +10,14 @@ import { stepsText } from '../../render/config/steps.ts'
 export default class ReconfigAdd extends OnlineChangeCommand {
   static override summary = 'Add servers to a running ensemble.'
   static override description =
-    'With --install, a host that has only Java and ZooKeeper is checked, installed, started, added and recorded in zkops.yaml. Otherwise the server must already run with the files from "zkops config joiner", and be in sync. Specify it by its id in the inventory, or by its full server.N entry.\n\nThe plan shows the pre-checks, the quorums before, during and after the change, and the request, which is conditional on the planned configuration version. Afterwards, every member\'s configuration and a test write are verified.\n\nRefused (exit 5) if a server is not in sync or belongs to another ensemble. ZooKeeper itself would accept it, reducing failure tolerance.'
+    'With --install, a host that has only Java and ZooKeeper is checked, installed, started, added and recorded in any zkops.yaml. Otherwise the server must already run with the files from "zkops config joiner", and be in sync. Specify it by its server.N entry, or by its id in an inventory.\n\nThe plan shows the pre-checks, the quorums before, during and after the change, and the request, which is conditional on the planned configuration version. Afterwards, every member\'s configuration and a test write are verified.\n\nRefused (exit 5) if a server is not in sync or belongs to another ensemble. ZooKeeper itself would accept it, reducing failure tolerance.'
   static override examples = [
-    example(
-      'Preview adding a server by id; without --spec, its address comes from the inventory.',
-      "server.4 --spec 'zk4:2888:3888;2181' --dry-run --connect zk1:2181",
-    ),
-    example(
-      'Specify the full server.N entry, and print the plan as JSON.',
-      "'server.4=zk4:2888:3888:participant;2181' --connect zk1:2181 --auth-user super --json",
-    ),
+    example('Preview adding a server that already runs.', "'server.4=zk4:2888:3888;2181' --auth-user super --dry-run"),
     example(
       'Preview installing a server on a new host and adding it.',
-      'server.4=zk4 --install --dry-run --connect ssh://zk1 --sudo',
+      'server.4=zk4 --install -c ssh://zk1 --sudo --auth-user super --dry-run',
     ),
+    example('Add a running server by its id in zkops.yaml.', 'server.4 --ensemble prod --execute'),
   ]
   static override related = ['reconfig enable', 'config joiner', 'reconfig replace', 'reconfig scale']
   static override completion = { server: 'server' } as const

@@ -11,10 +11,10 @@ export default class ReconfigAddress extends OnlineChangeCommand {
   static override description =
     'The member binds the new address and reconnects by itself. Its role and client address are unchanged unless --spec includes them. Change one member at a time, and the leader last, because it hands over leadership.\n\nTo move a member to another machine, use "zkops reconfig replace" with a new id.'
   static override examples = [
-    example('Preview a new quorum port.', '2 --spec zk2:2889:3888 --dry-run --connect zk1:2181'),
+    example('Preview a new quorum port.', '2 --spec zk2:2889:3888 --auth-user super --dry-run'),
     example(
-      'Preview a new client port.',
-      "2 --spec 'zk2:2888:3888;2182' --connect zk1:2181 --auth-user super --dry-run",
+      'Preview a new client port, through one address.',
+      "2 --spec 'zk2:2888:3888;2182' -c zk1 --auth-user super --dry-run",
     ),
   ]
   static override related = ['reconfig role', 'reconfig apply', 'reconfig show', 'quorum simulate']

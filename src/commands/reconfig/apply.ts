@@ -13,13 +13,10 @@ export default class ReconfigApply extends OnlineChangeCommand {
   static override description =
     'Pass all members as a file in dynamic configuration format, or with --servers. This is the only way to change groups and weights. If a single request is unsafe, addresses are changed first and then the membership, one server at a time.\n\n--plan applies a plan saved with -o. It is refused (exit 5) if the state that it was computed from has changed.'
   static override examples = [
+    example('Preview the steps to the membership in a file.', 'wanted.cfg --auth-user super --dry-run'),
     example(
-      'Preview the steps to a membership.',
-      "--servers 'server.1=zk1:2888:3888;2181' 'server.2=zk2:2888:3888;2181' 'server.3=zk3:2888:3888;2181' --dry-run --connect zk1:2181",
-    ),
-    example(
-      'Preview a change of groups and weights.',
-      "--servers 'server.1=zk1:2888:3888;2181' 'server.2=zk2:2888:3888;2181' group.1=1:2 weight.1=2 --dry-run --connect zk1:2181",
+      'Preview a change of groups and weights, through one address.',
+      "--servers 'server.1=zk1:2888:3888;2181' 'server.2=zk2:2888:3888;2181' 'server.3=zk3:2888:3888;2181' 'server.4=zk4:2888:3888;2181' group.1=1:2:3:4 weight.4=0 -c zk1 --auth-user super --dry-run",
     ),
   ]
   static override related = ['reconfig role', 'reconfig address', 'reconfig show', 'quorum simulate']

@@ -12,16 +12,13 @@ const { member: _, ...ALL_MEMBERS } = ROLL
 export default class ReconfigEnable extends OnlineChangeCommand {
   static override summary = 'Enable dynamic reconfiguration with one rolling restart.'
   static override description = [
-    'Set what membership changes need and each zoo.cfg lacks: reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest). Without --auth-user, its password is created in a private file, and recorded in zkops.yaml. Each member restarts at most once. A second run changes nothing.',
+    'Set what membership changes need and each zoo.cfg lacks: reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest). Without --auth-user, its password is created in a private file, and recorded in any zkops.yaml. Each member restarts at most once. A second run changes nothing.',
     'An existing superuser is never replaced, skipACL is never set, and the members get only the digest of the password. A standalone server becomes an ensemble of one, and is unavailable while it restarts.',
     'Requires ZooKeeper 3.5.5 or later, and access to the hosts through --connect ssh://HOST or zkops.yaml. Without it, the edits and the restart order are printed and the exit code is 5. If interrupted, run "zkops roll resume".',
   ].join('\n\n')
   static override examples = [
-    example(
-      'Show the plan. The password comes from --password-file, ZKOPS_PASSWORD or a prompt.',
-      '--ensemble prod --auth-user super --dry-run',
-    ),
-    example('Print the manual steps for an ensemble without an inventory.', '--connect zk1:2181 --auth-user super'),
+    example('Show the plan for the ensemble at an address.', '-c ssh://zk1 --sudo --auth-user super --dry-run'),
+    example('Show it for an ensemble of zkops.yaml.', '--ensemble prod --dry-run'),
   ]
   static override related = ['config joiner', 'reconfig add', 'reconfig replace']
   static override flags = {

@@ -10,8 +10,8 @@ export default class ReconfigRemove extends OnlineChangeCommand {
   static override description =
     "Remove servers before stopping them: stopping first uses up the ensemble's failure tolerance. A removed server keeps running without a vote, and zkops verifies that stopping it is safe. Several ids are removed in one request.\n\nRefused (exit 5) if an id is not a member (ZooKeeper would report success) or is the leader, if two voters would remain, or if one more failure would lose the quorum. See --accept."
   static override examples = [
-    example('Preview removing a server.', '3 --dry-run --connect zk1:2181'),
-    example('Preview removing two servers in one request.', '4 5 --connect zk1:2181 --auth-user super --dry-run'),
+    example('Preview removing a server.', '4 --auth-user super --dry-run'),
+    example('Preview the same through one address.', '4 -c zk1 --auth-user super --dry-run'),
   ]
   static override related = ['reconfig show', 'reconfig add', 'reconfig replace', 'reconfig scale', 'quorum simulate']
   static override completion = { id: 'server' } as const

@@ -12,10 +12,14 @@ export default class ReconfigReplace extends OnlineChangeCommand {
     'Use this for a permanently failed member; a running one can be replaced too. First fence the old server (power, network or a disabled unit). Give the new one an id that was never used. --install installs and starts it; otherwise it must already be in sync.\n\nThe replacement is atomic. Adding first would count the failed member against the new majority, and removing first would leave no spare voter.'
   static override examples = [
     example(
-      'Preview replacing a failed member.',
-      "3 --with 'server.6=zk6:2888:3888:participant;2181' --dry-run --connect zk1:2181",
+      'Preview replacing a member with a server that already runs.',
+      "3 --with 'server.4=zk4:2888:3888;2181' --auth-user super --dry-run",
     ),
-    example('Save the plan for review.', "3 --with 'server.6=zk6:2888:3888;2181' -o plan.json --connect zk1:2181"),
+    example(
+      'Preview installing the new server too, through ssh.',
+      '3 --with server.4=zk4 --install -c ssh://zk1 --sudo --auth-user super --dry-run',
+    ),
+    example('Save the plan for an ensemble of zkops.yaml.', '3 --with 4 --ensemble prod -o plan.json'),
   ]
   static override related = ['reconfig enable', 'config joiner', 'reconfig add', 'reconfig remove']
   static override completion = { id: 'server' } as const

@@ -10,8 +10,8 @@ export default class ReconfigResume extends OnlineChangeCommand {
   static override description =
     'Continue after a kill, a lost connection or a member that was not ready. The journal is compared with the current membership, so an unacknowledged request is neither lost nor sent twice. Remaining steps are planned and checked again; if none remain, the result is verified.\n\nRefused (exit 5) if the membership was changed by another user or process.'
   static override examples = [
-    example('Preview the remaining steps.', '--dry-run --ensemble prod'),
-    example('Resume without a prompt.', '--connect zk1:2181 --auth-user super --execute'),
+    example('Preview the remaining steps.', '--dry-run'),
+    example('Resume through one address, without a prompt.', '-c zk1 --auth-user super --execute'),
   ]
   static override related = ['reconfig status', 'reconfig abort']
   static override completion = { '--journal': 'nothing' } as const

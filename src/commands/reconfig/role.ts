@@ -12,8 +12,8 @@ export default class ReconfigRole extends OnlineChangeCommand {
   static override description =
     "Demotion takes one step. Promotion takes two if the new quorum needs the observer's vote, because observers do not acknowledge proposals and the leader would return NewConfigNoQuorum. In that case zkops removes the observer, waits for it to return as a non-voting follower, and adds it as a participant."
   static override examples = [
-    example('Preview promoting an observer.', '4 participant --dry-run --connect zk1:2181'),
-    example('Preview demoting a participant.', '4 observer --connect zk1:2181 --auth-user super --dry-run'),
+    example('Preview promoting an observer.', '4 participant --auth-user super --dry-run'),
+    example('Preview demoting a participant, through one address.', '4 observer -c zk1 --auth-user super --dry-run'),
   ]
   static override related = ['reconfig address', 'reconfig apply', 'reconfig show', 'quorum simulate']
   static override completion = { id: 'server' } as const

@@ -12,11 +12,11 @@ export default class ReconfigScale extends OnlineChangeCommand {
   static override description =
     'When scaling up, the servers in --with join in order (default: servers in the inventory that are not members). --install installs and starts them; otherwise all must be in sync. When scaling down, the highest ids are removed, and the leader last.\n\nThe change is one request if every intermediate state is safe, and several otherwise.'
   static override examples = [
+    example('Preview scaling back to three voters.', '3 --auth-user super --dry-run'),
     example(
-      'Preview scaling from three to five voters.',
-      "5 --with 'server.4=zk4:2888:3888;2181' 'server.5=zk5:2888:3888;2181' --dry-run --connect zk1:2181",
+      'Preview scaling from three to five voters on new hosts.',
+      '5 --with server.4=zk4 server.5=zk5 --install -c ssh://zk1 --sudo --auth-user super --dry-run',
     ),
-    example('Preview scaling back to three voters.', '3 --connect zk1:2181 --auth-user super --dry-run'),
   ]
   static override related = ['reconfig show', 'reconfig add', 'reconfig remove', 'reconfig replace', 'quorum simulate']
   static override args = {

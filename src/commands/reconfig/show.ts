@@ -9,8 +9,8 @@ export default class ReconfigShow extends ZkopsCommand {
   static override description =
     "Show the version, servers, roles, ports, groups and weights of the newest configuration, and how each member differs from it. If a member's zoo.cfg is on this machine, possibly uncommitted proposals are shown too. Run it before and after every membership change.\n\nExits with 1 if versions differ or the servers have no dynamic configuration, and with 4 if no member responds."
   static override examples = [
-    example('Discover the ensemble from one address.', '--connect zk1:2181'),
-    example('Show the default ensemble of zkops.yaml, as JSON.', '--json'),
+    example('Show the ensemble of this host.'),
+    example('Discover the ensemble from one address, and print JSON.', '-c zk1 --json'),
   ]
   static override related = ['reconfig add', 'reconfig remove', 'reconfig role', 'reconfig address']
   static override flags = LIVE

@@ -10,8 +10,8 @@ export default class ReconfigStatus extends ZkopsCommand {
   static override description =
     'Read the current user\'s journals and show completed steps, any step with an unknown outcome, and the undo command. No server is contacted; use "zkops reconfig show" for the actual membership.\n\nExits with 1 if a change is unfinished.'
   static override examples = [
-    example('Show the default ensemble.'),
-    example('Include finished changes, as JSON.', '--all --json'),
+    example('Show the unfinished changes.'),
+    example('Include finished changes of the ensemble at an address, as JSON.', '-c zk1 --all --json'),
   ]
   static override related = ['reconfig resume', 'reconfig abort']
   static override flags = { ...LIVE, all: Flags.boolean({ summary: 'Include finished changes.' }) }

@@ -11,13 +11,20 @@ import type { PlanResult } from '../../support/change.ts'
 export default class RecoverPlan extends ZkopsCommand {
   static override summary = 'Plan recovery from permanent quorum loss and report data loss.'
   static override description =
-    'Use this when a majority of the members and their disks are permanently lost. Pass --member for each survivor, or their directories or copies. The source is chosen as in "zkops data compare", and its tree is verified against every digest.\n\nThe plan shows the last recovered zxid, extra transactions on other survivors, whether a majority survived after all, and the files to write. Writes that only the lost members acknowledged cannot be detected.\n\nNo files are changed. "zkops recover apply" takes the same flags.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
+    'Use this when a majority of the members and their disks are permanently lost. Pass the address of a survivor, --member for each of several, or their directories or copies. The source is chosen as in "zkops data compare", and its tree is verified against every digest.\n\nThe plan shows the last recovered zxid, extra transactions on other survivors, whether a majority survived after all, and the files to write. Writes that only the lost members acknowledged cannot be detected.\n\nNo files are changed. "zkops recover apply" takes the same flags.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
   static override examples = [
     example(
-      'Plan three new members from two survivors.',
+      'Plan three new members from the survivor on this host.',
+      '--server 11=zk11 12=zk12 13=zk13 --output recovered',
+    ),
+    example(
+      'Plan from a survivor through ssh, as JSON.',
+      '--server 11=zk11 12=zk12 13=zk13 --output recovered -c ssh://zk1 --sudo --json',
+    ),
+    example(
+      'Plan from the copies of two survivors.',
       'members/1 members/2 --from conf/zoo.cfg --server 11=zk11 12=zk12 13=zk13 --output recovered',
     ),
-    example('Plan from one survivor, as JSON.', 'members/2 --json --server 11=zk11 --output recovered'),
   ]
   static override related = ['recover apply', 'recover verify']
   static override archiveInputs = ['places', '--config', '--log-dir', '--truth', '--from']

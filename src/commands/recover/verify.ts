@@ -9,10 +9,11 @@ import { verifiedText } from '../../render/common/checks.ts'
 export default class RecoverVerify extends ZkopsCommand {
   static override summary = 'Verify recovered members before and after they start.'
   static override description =
-    'With only the output directory of "zkops recover apply", check each member\'s configuration and simulate its start. All must have the same membership, tree and raised epoch.\n\nWith --connect, --ensemble or --config, check the running members: one configuration with only the new servers, one leader, all voters in sync, a higher epoch, a replicated test write, and no divergence. Pass the directory too, to compare with the plan.\n\nExits with 1 if a check fails.'
+    'With only the output directory of "zkops recover apply", check each member\'s configuration and simulate its start. All must have the same membership, tree and raised epoch.\n\nWithout a directory, or with --connect, --ensemble or --config, check the running members: one configuration with only the new servers, one leader, all voters in sync, a higher epoch, a replicated test write, and no divergence. Pass the directory too, to compare with the plan.\n\nExits with 1 if a check fails.'
   static override examples = [
+    example('Verify the running ensemble of this host.'),
+    example('Compare the ensemble at an address with the plan.', 'recovered -c zk11'),
     example('Verify the files before starting the servers.', 'recovered'),
-    example('Verify the running ensemble.', 'recovered --connect zk1:2181'),
   ]
   static override related = ['recover apply', 'recover plan']
   static override args = {

@@ -8,8 +8,8 @@ export default class RollAbort extends ZkopsCommand {
   static override description =
     'Use this when a roll cannot be resumed, for example because a member has permanently failed. An unfinished roll blocks membership changes. A new roll needs no abort: it replaces the old one.\n\nOnly the journal is closed, and no server is contacted. Completed steps stay in effect, and the undo command is printed if there is one.'
   static override examples = [
-    example('Abort the newest roll of the default ensemble.'),
-    example('Select the ensemble by address, and print JSON.', '--connect zk1:2181 --json'),
+    example('Abort the newest roll.'),
+    example('Select the ensemble by address, and print JSON.', '-c ssh://zk1 --sudo --json'),
   ]
   static override related = ['roll status', 'roll resume']
   static override completion = { '--journal': 'nothing' } as const

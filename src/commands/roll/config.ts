@@ -18,9 +18,12 @@ export default class RollConfig extends OnlineChangeCommand {
     'If a member fails to rejoin, zkops restores its old files, starts it and stops the roll (exit 6). The printed undo command restores the other members.',
   ].join('\n\n')
   static override examples = [
-    example('Set one key on every member.', '--set snapCount=50000 --settle 1s --execute'),
-    example('Preview a larger heap.', '--heap 512m --dry-run'),
-    example('Preview two changes, as JSON.', '--set maxClientCnxns=100 --set initLimit=20 --dry-run --json'),
+    example('Preview a larger heap for server 1, on its host.', '--heap 512m --member 1 --sudo --dry-run'),
+    example('Set one key on every member, through ssh.', '--set snapCount=50000 -c ssh://zk1 --sudo --execute'),
+    example(
+      'Preview two changes to an ensemble of zkops.yaml, as JSON.',
+      '--set maxClientCnxns=100 --set initLimit=20 --ensemble prod --dry-run --json',
+    ),
   ]
   static override related = ['config lint', 'config diff', 'roll status', 'roll resume', 'maintenance start']
   static override completion = { file: 'config' } as const

@@ -10,14 +10,12 @@ import type { RollResult } from '../../render/roll/roll.ts'
 export default class RollRestart extends OnlineChangeCommand {
   static override summary = 'Perform a rolling restart without downtime.'
   static override description =
-    'Restart members one at a time: those not serving, then observers, followers, and the current leader last. Before each restart, the others must form a synced quorum with one configuration. The member must then serve and sync with the leader before the roll continues.\n\nRequires "restart" (or "stop" and "start") in zkops.yaml, run through "exec" (such as ssh, docker or kubectl), or --exec. Sandboxes need neither. --dry-run shows the exact commands.\n\nRefused (exit 5) if the ensemble cannot spare a member, or the preflight finds that a member would not rejoin (zkops help preflight). If a check fails, the roll stops (exit 6); continue with "zkops roll resume".'
+    'Restart members one at a time: those not serving, then observers, followers, and the current leader last. Before each restart, the others must form a synced quorum with one configuration. The member must then serve and sync with the leader before the roll continues.\n\nzkops finds out how each server is run, and --dry-run shows the exact commands. It reaches the other hosts through an address such as ssh://HOST, or zkops.yaml. To use your own command, pass --exec, or set "restart" in zkops.yaml.\n\nRefused (exit 5) if the ensemble cannot spare a member, or the preflight finds that a member would not rejoin (zkops help preflight). If a check fails, the roll stops (exit 6); continue with "zkops roll resume".'
   static override examples = [
-    example('Preview the steps and their order.', '--ensemble prod --dry-run'),
-    example('Restart one member.', '--member 2 --settle 2s --execute'),
-    example(
-      'Preview a restart without an inventory.',
-      "--connect zk1:2181 --exec 'ssh {host} sudo systemctl restart zookeeper' --dry-run",
-    ),
+    example('Restart the member on this host.', '--here --sudo --execute'),
+    example('Preview the restart of all members through ssh.', '-c ssh://zk1 --sudo --dry-run'),
+    example('Preview that of all containers.', '-c docker://zk1 --dry-run'),
+    example('Restart one member of an ensemble in zkops.yaml.', '--ensemble prod --member 2 --execute'),
   ]
   static override related = ['roll config', 'roll upgrade', 'roll status', 'roll resume', 'maintenance start']
   static override flags = {

@@ -13,7 +13,7 @@ export default class RollResume extends OnlineChangeCommand {
     "Skip the members that the journal records as done. Whether an interrupted restart happened is determined from the process id and start time (on this machine) or the server's counters. The roll continues with its original commands, pauses and safety checks, unless you pass --exec.\n\nRefused (exit 5) while the original process is running, or if the membership has changed."
   static override examples = [
     example('Preview the remaining steps.', '--dry-run'),
-    example('Resume without a prompt.', '--ensemble prod --execute'),
+    example('Resume through ssh, without a prompt.', '-c ssh://zk1 --sudo --execute'),
   ]
   static override related = ['roll status', 'roll abort']
   static override completion = { '--journal': 'nothing' } as const

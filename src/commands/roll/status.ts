@@ -10,8 +10,8 @@ export default class RollStatus extends ZkopsCommand {
   static override description =
     'Read the current user\'s journals and show completed members, any step with an unknown outcome, and errors. No server is contacted.\n\nExits with 1 if a roll is unfinished. Continue it with "zkops roll resume".'
   static override examples = [
-    example('Show the default ensemble.'),
-    example('Include finished changes, as JSON.', '--all --json'),
+    example('Show the unfinished rolls.'),
+    example('Include finished rolls of the ensemble at an address, as JSON.', '-c ssh://zk1 --sudo --all --json'),
   ]
   static override related = ['roll resume', 'roll abort', 'roll restart']
   static override flags = { ...LIVE, all: Flags.boolean({ summary: 'Include finished changes.' }) }

@@ -16,9 +16,9 @@ export default class RollTls extends OnlineChangeCommand {
   static override examples = [
     example(
       'Preview all phases and the changes to each file.',
-      "--key-store '/etc/zookeeper/{host}.pem' --trust-store /etc/zookeeper/ca.pem --dry-run",
+      "--key-store '/etc/zookeeper/{host}.pem' --trust-store /etc/zookeeper/ca.pem -c ssh://zk1 --sudo --dry-run",
     ),
-    example('Disable quorum TLS without a prompt, as JSON.', '--off --execute --json'),
+    example('Disable quorum TLS for an ensemble of zkops.yaml, without a prompt.', '--off --ensemble prod --execute'),
   ]
   static override related = ['roll abort', 'roll config', 'roll restart', 'roll resume', 'roll status', 'roll upgrade']
   static override flags = {

@@ -11,10 +11,11 @@ export default class RollUpgrade extends OnlineChangeCommand {
   static override description =
     'Check for known problems between the releases, and simulate the new release\'s start on data directories on this machine. Then restart members as "zkops roll restart" does. Each must rejoin with the new release before the roll continues. Members that already run it are skipped.\n\nInstall the release beforehand, or in the restart command (--exec, with {to} for the release). Sandboxes install it automatically.\n\nA downgrade to another release line needs --accept downgrade. A change that would lose data, or an upgrade to 3.10 without Java 17 on every member, is refused (exit 5). If the roll stops (exit 6), continue with "zkops roll resume".'
   static override examples = [
-    example('Preview the checks and the restart order, as JSON.', '--to 3.9 --dry-run --json'),
+    example('Preview the checks for server 1, on its host.', '--to 3.9 --member 1 --sudo --dry-run'),
+    example('Preview the checks and the restart order, through ssh.', '--to 3.9 -c ssh://zk1 --sudo --dry-run'),
     example(
       'Preview an upgrade through an install script.',
-      "--to 3.9.7 --exec 'ssh {host} sudo upgrade-zookeeper {to}' --dry-run",
+      "--to 3.9.7 -c zk1 --exec 'ssh {host} sudo upgrade-zookeeper {to}' --dry-run",
     ),
   ]
   static override related = ['config lint', 'config convert', 'roll status', 'roll resume', 'maintenance start']

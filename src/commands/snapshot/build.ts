@@ -20,7 +20,7 @@ export default class SnapshotBuild extends ChangeCommand {
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
   static override examples = [
-    example('Preview and verify a restore of the latest state.', '. --output restored --dry-run'),
+    example('Preview and verify a restore of the latest state of this host.', '--output restored --dry-run'),
     example(
       'Preview a restore to just before a znode was deleted.',
       ". --at 'before delete /app/queue/item-0000000001' --output restored --dry-run",

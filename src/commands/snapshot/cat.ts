@@ -14,8 +14,12 @@ export default class SnapshotCat extends ZkopsCommand {
   static override description =
     'In a file or pipe, the value is written byte for byte. On a terminal, a compressed value is decompressed, JSON is indented, control characters are escaped and binary data is shown in hexadecimal. A null value prints only a note on stderr. --at selects the point in time.'
   static override examples = [
-    example('Count the bytes of a value.', 'version-2 /app | wc -c'),
-    example('Decode a value as of a zxid.', 'version-2 /zookeeper/config --decode --at 0x188'),
+    {
+      description: 'Count the bytes of a value in the files of this host.',
+      command: '<%= config.bin %> <%= command.id %> /app/config | wc -c',
+    },
+    example('Read it from the files of a member, through ssh.', '/app/config -c ssh://zk1 --sudo'),
+    example('Decode a value in a directory, as of a zxid.', 'version-2 /zookeeper/config --decode --at 0x188'),
   ]
   static override related = ['snapshot ls', 'snapshot stat', 'snapshot tree', 'snapshot shell', 'snapshot show']
   static override archiveInputs = ['place', '--config', '--log-dir']

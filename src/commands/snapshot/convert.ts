@@ -14,6 +14,10 @@ export default class SnapshotConvert extends ChangeCommand {
     'Write one verified snapshot to a new directory, with different compression, in an older format, or without some subtrees or sessions. The source is only read. For a data directory, the logs are replayed on the newest usable snapshot up to --at, unless they contradict it.\n\nThe plan lists every znode that is removed. Parents of kept znodes remain, quotas follow their subtrees, and dropping sessions removes their ephemeral znodes. The digest is recomputed if the source digest is verified, and omitted if it cannot be. A fuzzy snapshot stays fuzzy; "zkops snapshot build" creates an exact one.\n\nRefused (exit 5) for missing logs, for paths that do not exist, and for container or TTL znodes with 3.4, which would delete them. A damaged snapshot exits with 3.'
   static override examples = [
     example(
+      'Preview a compressed snapshot of the latest state of this host.',
+      '--compression gzip --output converted --dry-run',
+    ),
+    example(
       'Preview decompressing a snapshot for 3.5.',
       'backup/snapshot.49 --compression none --zookeeper 3.5 --output converted --dry-run',
     ),

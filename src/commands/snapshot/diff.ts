@@ -22,8 +22,12 @@ export default class SnapshotDiff extends ZkopsCommand {
   static override description =
     'Report znodes that were added or removed, or whose value, ACL entries, kind, owner, data version or ACL version changed. Use it to see changes over time, or to compare members after a digest mismatch.\n\nZxids, times, cversion and per-server data (quota usage, the version of /zookeeper/config) are ignored unless you pass --stat. For a data directory, the logs are replayed on the newest usable snapshot up to --at-a or --at-b.\n\nExit codes: 0 if the trees are equal, 1 if they differ, 3 if a snapshot is damaged.'
   static override examples = [
-    example('Show changes since a backup.', 'backup/snapshot.49 version-2/snapshot.184'),
-    example('Print sizes instead of values, as JSON lines.', '--format jsonl --no-data backup/snapshot.49 version-2'),
+    example(
+      'Show the changes on this host since a znode was deleted.',
+      "--at-a 'before delete /app/queue/item-0000000001'",
+    ),
+    example('Compare two members through ssh.', '--member 1,2 -c ssh://zk1 --sudo'),
+    example('Show changes since a backup, with sizes instead of values.', 'backup/snapshot.49 version-2 --no-data'),
     example('Compare two points in time.', 'version-2 version-2 --at-a 0x190 --at-b latest'),
   ]
   static override related = ['snapshot dump', 'snapshot convert']

@@ -15,9 +15,9 @@ export default class SnapshotDu extends ZkopsCommand {
   static override description =
     'Show usage by prefix and depth, the largest znodes, and the parents with the most children. Sizes count values only; a server needs more memory per znode. The size of each child list is shown because it must fit in the clients\' jute.maxbuffer.\n\nA snapshot file is read in constant memory, without checking its digest (use "zkops snapshot verify"). For a data directory, --at selects the point in time.'
   static override examples = [
-    example('Show usage by top-level path.', 'version-2'),
-    example('Show three levels of a subtree, as JSON.', 'version-2 /app --depth 3 --json'),
-    example('Write an HTML treemap of three levels.', 'version-2 --depth 3 --html tree.html'),
+    example('Show usage by top-level path on this host.'),
+    example('Show three levels of a subtree through ssh, as JSON.', '/app --depth 3 -c ssh://zk1 --sudo --json'),
+    example('Write an HTML treemap of a directory.', 'version-2 --depth 3 --html tree.html'),
     example('Export for browsing with ncdu -f tree.ncdu.', 'version-2/snapshot.184 --ncdu tree.ncdu'),
   ]
   static override related = ['snapshot find', 'znode find', 'znode du']

@@ -22,12 +22,12 @@ export default class SnapshotDump extends StreamCommand {
   static override description =
     'Print every znode with its value, ACL and stored stat, plus sessions, digest and last zxid, in file order. The stored cversion counts only child creations. With a selection flag or --format parquet, only znodes are printed unless --kind names other entries.\n\nA snapshot file is read in constant memory, without a JVM. For a data directory, the logs are replayed in memory on the newest usable snapshot up to --at.\n\nChecksums are at the end of the file, so corruption may be detected after output has started. A mismatch or a truncated file is reported on stderr, and the exit code is 3.'
   static override examples = [
-    example('Dump one snapshot.', 'version-2/snapshot.184'),
+    example('Dump the tree of this host.'),
     example(
-      'Print the ephemeral znodes under a path, as JSON lines.',
-      "--path '/app/**' --kind ephemeral --format jsonl version-2/snapshot.184",
+      'Print the znodes under a path through ssh, as JSON lines.',
+      "--path '/app/**' --format jsonl -c ssh://zk1 --sudo",
     ),
-    example('Print znodes that have a digest ACL.', "--acl 'digest:*' version-2"),
+    example('Print the znodes of a snapshot that have a digest ACL.', "version-2/snapshot.184 --acl 'digest:*'"),
     example(
       'Export one row per znode for DuckDB, Spark or Trino; see "zkops help parquet".',
       '--format parquet --output znodes.parquet version-2',

@@ -15,12 +15,15 @@ export default class SnapshotFind extends StreamCommand {
   static override description =
     'Print the znodes under PATH that match all criteria (path, kind, size, age, owner, ACL or value), sorted by path. Ages count back from now to the last change of the value. --at selects the point in time.\n\n--data is a JavaScript regular expression (flags s and u), searched in the value as UTF-8. If it takes over a second on one value, the search stops with exit code 2. Finding nothing exits with 0.'
   static override examples = [
-    example('List ephemeral znodes with owner and time.', 'version-2 / --kind ephemeral --long'),
+    example('Search by value in the files of this host.', "/app --data '^retries='"),
     example(
-      'Find large values that have not changed for an hour.',
+      'List the persistent znodes of a member with their times, through ssh.',
+      '/app --kind persistent --long -c ssh://zk1 --sudo',
+    ),
+    example(
+      'Find large values in a directory that have not changed for an hour.',
       'version-2 --min-bytes 100 --older-than 1h --format jsonl',
     ),
-    example('Search by value.', "version-2 / --data '^(after|before) '"),
   ]
   static override related = ['snapshot du', 'znode find', 'znode du']
   static override archiveInputs = ['place', '--config', '--log-dir']

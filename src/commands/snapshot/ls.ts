@@ -13,8 +13,9 @@ export default class SnapshotLs extends ZkopsCommand {
   static override description =
     'Children are sorted by name. A snapshot file is read without logs. For a data directory, the logs are replayed on the newest usable snapshot up to --at. The commands cat, stat, tree, find and du take the same arguments.'
   static override examples = [
-    example('List the children of the root.', 'version-2'),
-    example('Show type, size and version as of a zxid.', 'version-2 /app --long --at 0x188'),
+    example('List the children of the root, in the files of this host.'),
+    example('List a znode in the files of a member, through ssh.', '/app -c ssh://zk1 --sudo'),
+    example('Show type, size and version in a directory, as of a zxid.', 'version-2 /app --long --at 0x188'),
   ]
   static override related = ['snapshot cat', 'snapshot stat', 'snapshot tree', 'snapshot shell', 'snapshot show']
   static override archiveInputs = ['place', '--config', '--log-dir']

@@ -15,10 +15,14 @@ export default class SnapshotShell extends ShellCommand {
   static override examples = [
     {
       description: 'Run commands from a pipe; without one, the shell is interactive.',
-      command: "printf 'cd /app\\nls -l\\n' | <%= config.bin %> <%= command.id %> version-2",
+      command: "printf 'cd /app\\nls -l\\n' | <%= config.bin %> <%= command.id %>",
     },
     {
-      description: 'Inspect a znode as of a zxid.',
+      description: 'Inspect a znode in the files of a member, through ssh.',
+      command: "echo 'stat /app' | <%= config.bin %> <%= command.id %> -c ssh://zk1 --sudo",
+    },
+    {
+      description: 'Inspect it in a directory, as of a zxid.',
       command: "echo 'stat /app' | <%= config.bin %> <%= command.id %> version-2 --at 0x188",
     },
   ]

@@ -13,8 +13,9 @@ export default class SnapshotStat extends ZkopsCommand {
   static override description =
     'Print the fields of the zkCli stat command, the znode\'s kind and its ACL. --at selects the point in time.\n\ncversion counts child changes as clients see them, unlike the stored value in "zkops snapshot dump". ephemeralOwner is the stored value, even for container and TTL znodes, where clients see 0.'
   static override examples = [
-    example('Show the latest stat.', 'version-2 /app'),
-    example('Show the stat as of a zxid, as JSON.', 'version-2 /app --at 0x188 --json'),
+    example('Show the latest stat in the files of this host.', '/app/config'),
+    example('Read it from the files of a member, through ssh.', '/app/config -c ssh://zk1 --sudo'),
+    example('Show the stat in a directory as of a zxid, as JSON.', 'version-2 /app --at 0x188 --json'),
   ]
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot tree', 'snapshot shell', 'snapshot show']
   static override archiveInputs = ['place', '--config', '--log-dir']

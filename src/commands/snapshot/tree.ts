@@ -13,8 +13,9 @@ export default class SnapshotTree extends ZkopsCommand {
   static override description =
     'Each line shows the number of znodes in the subtree and the total size of their values. Znodes hidden by --depth and --limit are still counted. --at selects the point in time.'
   static override examples = [
-    example('Show two levels.', 'version-2'),
-    example('Show more of one subtree.', 'version-2 /app --depth 4 --limit 100'),
+    example('Show two levels of the tree of this host.'),
+    example('Show more of one subtree, through ssh.', '/app --depth 4 --limit 100 -c ssh://zk1 --sudo'),
+    example('Read a directory.', 'version-2'),
   ]
   static override related = ['snapshot ls', 'snapshot cat', 'snapshot stat', 'snapshot shell', 'snapshot show']
   static override archiveInputs = ['place', '--config', '--log-dir']

@@ -12,9 +12,9 @@ export default class SnapshotVerify extends ZkopsCommand {
   static override description =
     'Check the structure, checksums, digest, and parent, ACL and session references of a snapshot (3.4 to 3.10; uncompressed, gzip or snappy). Also report whether it is fuzzy and whether a server with default settings loads it: servers skip some intact files and load some damaged ones.\n\nFor a directory, the newest snapshot by name is checked, in constant memory. With --at (including latest), the base snapshot for that point in time and the later logs are verified against their digests.\n\nUse it on backups and before a start. Safe on a running server. Exits with 1 unless the snapshot is valid.'
   static override examples = [
-    example('Verify one snapshot.', 'version-2/snapshot.184'),
-    example('Verify the newest snapshot in a directory, as JSON.', '--json version-2'),
-    example('Also verify the later logs, up to the last record.', 'version-2 --at latest'),
+    example('Verify the newest snapshot of this host.'),
+    example('Also verify the later logs of a member, through ssh.', '--at latest -c ssh://zk1 --sudo'),
+    example('Verify one snapshot, as JSON.', 'version-2/snapshot.184 --json'),
   ]
   static override related = ['snapshot lint', 'snapshot salvage', 'data doctor']
   static override archiveInputs = ['place', '--config', '--log-dir']

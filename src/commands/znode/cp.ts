@@ -14,9 +14,9 @@ export default class ZnodeCp extends ZnodeChangeCommand {
     'Nothing is deleted, and "zkops znode undo" reverts the changes to znodes. Refused (exit 5) if a file exceeds jute.maxbuffer, or a local target exists.',
   ].join('\n\n')
   static override examples = [
-    example('Preview a copy within the ensemble.', '/demo /demo-copy --dry-run --connect zk1:2181'),
-    example('Download a subtree to a directory.', '/demo demo-files --execute'),
-    example('Preview uploading it, as for a Solr configset.', 'demo-files /configs/demo --dry-run'),
+    example('Preview a copy within the ensemble.', '/app /app-copy --dry-run'),
+    example('Download a subtree to a directory, through one address.', '/app app-files -c zk1 --execute'),
+    example('Preview uploading a directory, such as a Solr configset.', 'configset /configs/books --dry-run'),
   ]
   static override related = ['znode export', 'znode import', 'znode diff', 'znode undo']
   static override args = {

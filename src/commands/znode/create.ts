@@ -18,13 +18,10 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
     'Refused (exit 5) if the znode exists, or if its parent is missing and --parents is not passed. With --parents and no value, ACL or type, an existing znode is accepted, as by mkdir -p. The printed undo command deletes the znode again.',
   ].join('\n\n')
   static override examples = [
-    example(
-      'Preview creating a znode and its parents.',
-      '/demo/flags/maintenance on --parents --dry-run --connect zk1:2181',
-    ),
+    example('Preview creating a znode and its parents.', '/app/flags/maintenance on --parents --dry-run'),
     example(
       'Create a znode that clients may read and write, but not give children.',
-      '/demo/config retries=3 --parents --acl world:anyone:rwa --execute',
+      '/app/limits retries=3 --acl world:anyone:rwa -c zk1 --execute',
     ),
   ]
   static override related = ['znode set', 'znode setacl', 'znode rm', 'znode undo']

@@ -26,8 +26,11 @@ export default class ZnodeDiff extends ZkopsCommand {
     'Exit codes: 0 if the subtrees are equal, 1 if they differ or a redacted, masked or unreadable part could not be compared.',
   ].join('\n\n')
   static override examples = [
-    example('Show what has changed since an export.', 'demo.jsonl live --connect zk1:2181'),
-    example('Compare a subtree at a zxid with the running ensemble.', 'zk-data live --path /app/queue --at 0x190'),
+    example('Show what has changed since an export.', 'app.jsonl live'),
+    example(
+      'Compare a subtree of a data directory with the ensemble at an address.',
+      'zk-data live --path /app/queue -c zk1',
+    ),
   ]
   static override related = ['snapshot diff', 'znode export', 'znode restore']
   static override completion = { a: 'file', b: 'file' } as const

@@ -11,8 +11,8 @@ export default class ZnodeDu extends ZkopsCommand {
   static override description =
     'Show usage by prefix, the largest znodes, and the parents with the most children. Sizes count values only. The size of each child list is shown because it must fit in the clients\' jute.maxbuffer.\n\nRead-only, but reads every znode of the subtree, in batches on 3.6 and later. Use --rate to limit the load on the server, or "zkops snapshot du" to avoid it.'
   static override examples = [
-    example('Show usage by top-level path.', '--connect zk1:2181'),
-    example('Show three levels of a subtree, as JSON.', '/zookeeper --depth 3 --json'),
+    example('Show usage by top-level path.'),
+    example('Show three levels of a subtree through one address, as JSON.', '/app --depth 3 -c zk1 --json'),
   ]
   static override related = ['snapshot find', 'snapshot du', 'znode find']
   static override args = { znode: ZNODE }

@@ -21,10 +21,11 @@ export default class ZnodeExport extends ZkopsCommand {
     'Quotas are not exported with a subtree, and an export of / omits /zookeeper, which holds them.',
   ].join('\n\n')
   static override examples = [
-    example('Export a subtree of the running ensemble.', '/demo --output demo.jsonl --connect zk1:2181'),
+    example('Export a subtree of the running ensemble.', '/app --output today.jsonl'),
+    example('Export it through one address, compressed.', '/app --output today.jsonl.gz -c zk1'),
     example(
-      'Export a subtree as it was at a zxid, compressed.',
-      '/app --from zk-data --at 0x190 --output app.jsonl.gz',
+      'Export a subtree of a data directory as it was at a zxid.',
+      '/app --from version-2 --at 0x190 --output earlier.jsonl',
     ),
   ]
   static override related = ['znode import', 'znode diff', 'snapshot dump']

@@ -14,8 +14,8 @@ export default class ZnodeFind extends StreamCommand {
   static override description =
     'Print the znodes that match all criteria (path, kind, size, age, owner, ACL or value), sorted by path. Ages count back from now to the last change of the value. Servers report container and TTL znodes as persistent. Finding nothing exits with 0.\n\nRead-only, but reads every znode until --limit is reached, in batches on 3.6 and later. ACLs (--acl, --format jsonl) take one request each. Use --rate to limit the load on the server, or "zkops snapshot find" to avoid it.'
   static override examples = [
-    example('Find by kind, with owner and time.', '/zookeeper --kind persistent,ephemeral --long --connect zk1:2181'),
-    example('Print stats and ACLs as JSON lines.', '/zookeeper --format jsonl'),
+    example('Find by kind, with owner and time.', '/app --kind persistent,ephemeral --long'),
+    example('Print stats and ACLs as JSON lines, through one address.', '/app --format jsonl -c zk1'),
   ]
   static override related = ['snapshot find', 'snapshot du', 'znode du']
   static override args = { znode: ZNODE }

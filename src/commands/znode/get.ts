@@ -23,8 +23,11 @@ export default class ZnodeGet extends ZkopsCommand {
   static override description =
     'In a file or pipe, the value is written byte for byte. On a terminal, a compressed value is decompressed, JSON is indented, control characters are escaped and binary data is shown in hexadecimal. A null value prints only a note on stderr. Read-only.'
   static override examples = [
-    example("Print the ensemble's membership.", '/zookeeper/config --connect zk1:2181'),
-    example('Sync first, and decode the value.', '/zookeeper/config --decode --sync'),
+    example('Print a value.', '/app/config'),
+    example(
+      "Sync first, and decode the ensemble's membership, through one address.",
+      '/zookeeper/config --decode --sync -c zk1',
+    ),
   ]
   static override related = ['znode ls', 'znode stat', 'znode tree', 'znode watch']
   static override args = { znode: ZNODE }

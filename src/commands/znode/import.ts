@@ -17,9 +17,9 @@ export default class ZnodeImport extends ZnodeChangeCommand {
   static override examples = [
     example(
       'Preview replacing the current values with the exported ones.',
-      'demo.jsonl --on-conflict overwrite --dry-run --connect zk1:2181',
+      'app.jsonl --on-conflict overwrite --dry-run',
     ),
-    example('Copy the subtree to another path.', 'demo.jsonl --to /demo/copy --execute'),
+    example('Copy the subtree to another path, through one address.', 'app.jsonl --to /copy -c zk1 --execute'),
   ]
   static override related = ['znode export', 'znode diff', 'znode restore', 'znode undo']
   static override archiveInputs = ['file']

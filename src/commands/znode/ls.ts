@@ -15,8 +15,9 @@ export default class ZnodeLs extends ZkopsCommand {
   static override description =
     "Read from one server, which may be slightly behind the leader unless you pass --sync. A warning is printed first if the list may exceed the clients' jute.maxbuffer. --long sends one request per child, and --json also reads the ACLs. Read-only."
   static override examples = [
-    example('List the children of the root.', '--connect zk1:2181'),
-    example('Show type, size and version, on the default ensemble.', '/zookeeper --long --sync'),
+    example('List the children of the root.'),
+    example('Show type, size and version, through one address.', '/app --long -c zk1'),
+    example('Sync first, on an ensemble of zkops.yaml.', '/app --sync --ensemble prod'),
   ]
   static override related = ['znode get', 'znode stat', 'znode tree', 'znode watch']
   static override args = { znode: ZNODE }

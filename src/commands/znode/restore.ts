@@ -20,13 +20,14 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
   ].join('\n\n')
   static override examples = [
     example(
-      'Preview a restore to just before a znode was deleted.',
-      "/app/queue --from zk-data --at 'before delete /app/queue/item-0000000001' --dry-run --connect zk1:2181",
+      'Preview a restore to just before a deletion, from the files of this host.',
+      "/app/queue --at 'before delete /app/queue/item-0000000001' --dry-run",
     ),
     example(
-      'Preview a restore to a zxid that also deletes newer znodes.',
-      '/app/queue --from zk-data --at 0x190 --prune --dry-run',
+      'Read the files of a member through ssh, and also delete newer znodes.',
+      "/app/queue --at 'before delete /app/queue/item-0000000001' --prune -c ssh://zk1 --sudo --dry-run",
     ),
+    example('Preview a restore from a backup repository.', '/app/queue --repo /backup/zk --dry-run'),
   ]
   static override related = ['log history', 'znode diff', 'znode undo', 'snapshot build']
   static override archiveInputs = ['--from', '--log-dir']

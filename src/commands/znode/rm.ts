@@ -29,11 +29,11 @@ export default class ZnodeRm extends ZnodeChangeCommand {
   static override examples = [
     example(
       'Preview deleting the znodes that have not changed for a week.',
-      '/demo --recursive --keep-root --older-than 7d --kind persistent --dry-run --connect zk1:2181',
+      '/app/cache --recursive --keep-root --older-than 7d --kind persistent --dry-run',
     ),
     example(
-      'Delete a subtree, at most 500 znodes per second.',
-      '/demo --recursive --rate 500 --execute --confirm /demo',
+      'Delete a subtree through one address, at most 500 znodes per second.',
+      '/app/cache --recursive --rate 500 -c zk1 --execute --confirm /app/cache',
     ),
   ]
   static override related = ['znode find', 'znode du', 'znode undo', 'znode export', 'snapshot build']

@@ -16,8 +16,11 @@ export default class ZnodeSet extends ZnodeChangeCommand {
     'The write is refused (exit 5) if another client has changed the znode since it was read. The old value is saved first, and "zkops znode undo" writes it back.',
   ].join('\n\n')
   static override examples = [
-    example('Preview a new value as a diff.', '/demo/config retries=5 --dry-run --connect zk1:2181'),
-    example('Set the value if the znode still has version 0.', '/demo/config retries=5 --if-version 0 --execute'),
+    example('Preview a new value as a diff.', '/app/config retries=5 --dry-run'),
+    example(
+      'Set the value through one address, if the znode still has version 0.',
+      '/app/config retries=5 --if-version 0 -c zk1 --execute',
+    ),
   ]
   static override related = ['znode get', 'znode create', 'znode undo']
   static override args = { znode: ZNODE_PATH, data: VALUE_ARG }

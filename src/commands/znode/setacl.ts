@@ -19,12 +19,11 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
     'Refused (exit 5) if an ACL would be empty, or, without --accept lockout, if the caller would lack READ or ADMIN permission.',
   ].join('\n\n')
   static override examples = [
+    example('Preview protecting a subtree against writes and deletes.', '/app world:anyone:ra --recursive --dry-run'),
     example(
-      'Preview protecting a subtree against writes and deletes.',
-      '/demo world:anyone:ra --recursive --dry-run --connect zk1:2181',
+      'Give one host read access through one address, and keep the other entries.',
+      '/app/config --add ip:10.0.0.7:r -c zk1 --execute',
     ),
-    example('Give one host read access, and keep the other entries.', '/demo -r --add ip:10.0.0.7:r --dry-run'),
-    example('Open a znode to all clients.', '/demo/config world:anyone:cdrwa --execute'),
   ]
   static override related = ['znode stat', 'znode find', 'znode undo', 'snapshot build']
   static override args = {

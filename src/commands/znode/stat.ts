@@ -11,8 +11,8 @@ export default class ZnodeStat extends ZkopsCommand {
   static override description =
     'Print the fields of the zkCli stat command, the znode\'s kind and its ACL. The ACL is null without permission to read it; a superuser (--auth-user super) always has permission. Read-only.\n\nServers report container and TTL znodes as persistent. To distinguish null from empty data, use "zkops znode get".'
   static override examples = [
-    example('Query one server.', '/zookeeper --connect zk1:2181'),
-    example('Print the result as JSON.', '/zookeeper/config --json'),
+    example('Show the stat of a znode.', '/app/config'),
+    example('Query one address, and print JSON.', '/app/config -c zk1 --json'),
   ]
   static override related = ['znode ls', 'znode get', 'znode tree', 'znode watch']
   static override args = { znode: ZNODE }

@@ -11,8 +11,8 @@ export default class ZnodeTree extends ZkopsCommand {
   static override description =
     'Each line shows the number of znodes in the subtree and the total size of their values. Concurrent changes may or may not appear.\n\nRead-only, but reads every znode of the subtree, in batches on 3.6 and later. Use --rate to limit the load on the server, or "zkops snapshot tree" to avoid it.'
   static override examples = [
-    example('Show two levels.', '--connect zk1:2181'),
-    example('Show one subtree, as JSON.', '/zookeeper --depth 4 --limit 100 --json'),
+    example('Show two levels.'),
+    example('Show one subtree through one address, as JSON.', '/app --depth 4 --limit 100 -c zk1 --json'),
   ]
   static override related = ['znode ls', 'znode get', 'znode stat', 'znode watch']
   static override args = { znode: ZNODE }

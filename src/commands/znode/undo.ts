@@ -18,8 +18,8 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
   static override examples = [
-    example('List the recorded changes.', '--list --connect zk1:2181'),
     example('Preview the undo of the latest change.', '--dry-run'),
+    example('List the recorded changes of the ensemble at an address.', '--list -c zk1'),
   ]
   static override related = ['znode rm', 'znode import', 'znode restore', 'znode diff']
   static override args = {

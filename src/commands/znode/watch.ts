@@ -14,10 +14,10 @@ export default class ZnodeWatch extends StreamCommand {
   static override description =
     'Print the current state, then a line each time the znode is created, changed or deleted, until interrupted. The znode does not have to exist yet. Read-only.\n\nWatches fire once and are set again, so rapid changes may appear as one, with the latest version. "zkops log tail" shows every transaction.'
   static override examples = [
-    example('Watch the membership, and exit after the first line.', '/zookeeper/config --count 1 --connect zk1:2181'),
+    example('Watch the membership, and exit after the first line.', '/zookeeper/config --count 1'),
     {
-      description: 'Watch children for three seconds, as JSON lines.',
-      command: 'timeout 3 <%= config.bin %> <%= command.id %> /zookeeper --children --format jsonl | head -n 1',
+      description: 'Watch children through one address for ten seconds, as JSON lines.',
+      command: 'timeout 10 <%= config.bin %> <%= command.id %> /app --children --format jsonl -c zk1 | head -n 1',
     },
   ]
   static override related = ['znode ls', 'znode get', 'znode stat', 'znode tree']

@@ -147,7 +147,7 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
     summary: 'A server appears to be using the directory.',
     cause: 'A process, an open port or a changing file suggests that a server is running.',
     remedy:
-      'Pass --member, which stops the server only if that is safe; without access to its host, see "zkops help doctor". For output, choose a directory that no server uses.',
+      'Omit the path on the host of the server, or pass its address or --member: zkops then stops it if that is safe. Without access to its host, see "zkops help doctor". For output, choose a directory that no server uses.',
   },
   'refused.secret': {
     summary: 'The value is redacted.',

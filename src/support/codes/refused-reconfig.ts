@@ -91,8 +91,9 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.no-executor': {
     summary: 'The members cannot be edited or restarted from here.',
-    cause: 'A member has no "exec", or its host does not show what runs the server, and zkops.yaml has no commands.',
-    remedy: 'Add "exec", or the fields that the refusal names, to zkops.yaml. Or follow the printed manual steps.',
+    cause: "zkops has no access to a member's host, or the host does not show what runs the server.",
+    remedy:
+      'Pass an address, such as --connect ssh://HOST --sudo, or add the fields that the refusal names to zkops.yaml. Or follow the printed manual steps.',
   },
   'refused.no-leader': {
     summary: 'No leader was found.',
@@ -190,7 +191,7 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.superuser-unknown': {
     summary: 'An existing superuser cannot be ruled out.',
-    cause: 'The JVM flags are visible neither through "exec" nor through the AdminServer, and zoo.cfg overrides them.',
+    cause: 'The JVM flags are visible neither on the host nor through the AdminServer, and zoo.cfg overrides them.',
     remedy: 'Check the JVM flags for superDigest, then pass --assume-no-superuser.',
   },
   'refused.two-leaders': {

@@ -64,8 +64,9 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.executor': {
     summary: 'The executor is unusable.',
-    cause: 'The "exec" command fails, prompts, or alters quoting or output.',
-    remedy: 'Correct "exec" in zkops.yaml, as the refusal describes.',
+    cause:
+      'The command that reaches a host (ssh, sudo, docker, kubectl or "exec") fails, prompts, or alters quoting or output.',
+    remedy: 'Correct the address, your login or "exec" in zkops.yaml, as the refusal describes.',
   },
   'refused.forgetful': {
     summary: 'A voter would start without its data.',
@@ -115,7 +116,7 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.members-unknown': {
     summary: 'Some members of the ensemble are unknown.',
     cause: 'The servers do not report the complete membership.',
-    remedy: 'List all members with --config or in zkops.yaml.',
+    remedy: 'Pass an address such as ssh://HOST, or list all members with --config or in zkops.yaml.',
   },
   'refused.membership': {
     summary: 'A member would start with another membership.',
@@ -126,7 +127,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.not-seen': {
     summary: 'The role or id of a member is unknown.',
     cause: 'The member does not report its state, or its address matches no known server.',
-    remedy: 'Whitelist srvr and mntr, and list the servers with --config or in zkops.yaml.',
+    remedy:
+      'Whitelist srvr and mntr. Pass an address such as ssh://HOST, or list the servers with --config or in zkops.yaml.',
   },
   'refused.not-synced': {
     summary: 'The leader does not report all followers as synced.',
@@ -177,7 +179,7 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     summary: 'A member may be unable to run the new release.',
     cause: 'ZooKeeper 3.10 requires Java 17. The member runs an older Java, or its version could not be read.',
     remedy:
-      'Restart the member on Java 17 with "zkops roll restart", and make the version visible through the AdminServer, envi, or exec and config in zkops.yaml. If the upgrade itself brings Java 17, pass --accept java-version.',
+      'Restart the member on Java 17 with "zkops roll restart", and make the version visible through the AdminServer, envi, or access to its host. If the upgrade itself brings Java 17, pass --accept java-version.',
   },
   'refused.unknown-release': {
     summary: 'A downgrade cannot be ruled out.',
@@ -188,7 +190,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     summary: 'The member that a command reaches is unknown.',
     cause:
       'Its myid cannot be read, and nothing else identifies it. zkops reads myid from the data directory that the inventory or the server names. An unreadable myid is only a warning if the host name matches, or if the command uses {host}, {pod} or {ordinal}. A stopped container is only a warning if the same command reaches the other members.',
-    remedy: 'Set "exec" and "dataDir" in zkops.yaml. Rolling restarts also take --accept unverified-executor.',
+    remedy:
+      'Pass an address with the rights to read myid, such as --connect ssh://HOST --sudo, or set "exec" and "dataDir" in zkops.yaml. Rolling restarts also take --accept unverified-executor.',
   },
   'refused.wrong-member': {
     summary: 'A command would reach another member.',

@@ -31,7 +31,7 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   'stopped.command': {
     summary: 'A command for a member failed.',
     cause: 'An exec, stop, start or restart command failed or could not start, or could not access a file.',
-    remedy: 'Fix the command in zkops.yaml or the file permissions, then resume or retry.',
+    remedy: 'Fix the access to the host, the file permissions or the command in zkops.yaml, then resume or retry.',
   },
   'stopped.conflict': {
     summary: 'Some znodes were left unchanged because they no longer matched the plan.',
@@ -118,7 +118,7 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
     summary: 'The restart command did not restart the member.',
     cause:
       'The command succeeded, but the member shows no sign of a restart. On this machine, zkops compares the pid and start time of the process that listens on the client port. A remote member counts as restarted if its per-process counters have decreased (3.6 and later), if its client port was briefly closed, or if it was down before.',
-    remedy: 'Correct the command in zkops.yaml, then run "zkops roll resume".',
+    remedy: 'Correct the command in --exec or zkops.yaml, or the service on the host, then run "zkops roll resume".',
   },
   'stopped.dependent': {
     summary: 'A unit that depends on the server does not run again.',

@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createExampleDirectory, resetExampleDirectory } from '../../helpers/cli/example-directory.ts'
+import { examplesIn } from '../../helpers/cli/example-places.ts'
 import { manifestCommands } from '../../helpers/cli/manifest.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { type Caller, fillDisk, readOnlyScratch, runAs, SERVICE_UID } from '../../helpers/hosts/callers.ts'
@@ -24,17 +25,18 @@ const VARYING: Record<string, string> = {
 }
 /** These commands write unencrypted data to TMPDIR, so they refuse to choose another directory. */
 const NEEDS_TMPDIR = new Set(['backup:verify'])
-const CREATES_OUTPUT = /--(output|eject)\b|backup (create|archive)|inventory init/
+const CREATES_OUTPUT = /--(output|eject|html|ncdu)\b|backup (create|archive)|inventory init/
 const CHANGES = / --(dry-run|execute)\b/
 
 const withoutHome = (text: string): string => text.replaceAll(/\S*\/\.config\/zkops/g, '~/.config/zkops')
 
 const examples = manifestCommands()
   .filter(({ needsServers }) => !needsServers)
-  .flatMap(({ id, examples }) => {
-    const usable = examples.filter((example) => !CREATES_OUTPUT.test(example))
+  .flatMap((command) => {
+    const lines = examplesIn('files', [command]).map(({ line }) => line.replace(' --json', ''))
+    const usable = lines.filter((example) => !CREATES_OUTPUT.test(example))
     const example = usable.find((one) => CHANGES.test(one)) ?? usable[0]
-    return example === undefined ? [] : [{ id, example }]
+    return example === undefined ? [] : [{ id: command.id, example }]
   })
 const changes = examples.filter(({ example }) => CHANGES.test(example))
 const readers = examples.filter((one) => !changes.includes(one))

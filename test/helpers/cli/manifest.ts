@@ -16,6 +16,8 @@ export interface ManifestCommand {
   readonly takesExecute: boolean
   readonly takesDryRun: boolean
   readonly takesTarget: boolean
+  /** Whether the command works on this host if it is given neither a target nor a path. */
+  readonly findsThisHost: boolean
   readonly takesCredentials: boolean
   /** Whether an argument is a file or directory that the command reads. */
   readonly readsFiles: boolean
@@ -42,12 +44,9 @@ interface RawCommand {
   readonly flags: Readonly<Record<string, { readonly required?: boolean; readonly multiple?: boolean }>>
 }
 
-/** The examples of these commands start or query a server, which puts them in the server tests. */
+/** These commands start or query a server. All others can work on files alone. */
 const NEEDS_SERVERS =
   /^(ensemble|health|maintenance|reconfig|roll|sandbox|znode):|^(demo|inspect|shell|recover:verify)$/
-
-/** These examples of offline commands change running members, so the host tests run such lines instead. */
-const CHANGES_MEMBERS = /--ensemble prod (--member 2|--install)$/
 
 const PATH_KINDS: readonly (string | undefined)[] = ['log', 'snapshot', 'config', 'file', 'directory']
 
@@ -64,14 +63,15 @@ function pathUsage({ id, args, completion }: RawCommand): Pick<ManifestCommand, 
   }
 }
 
-/** The manifest cannot express "this flag or another", so a list flag that follows arguments in every example counts. */
+/** The manifest cannot express "this flag or another", so a list flag that is in every example with arguments counts. */
 function requiredFlags({ id, flags, examples: all = [] }: RawCommand): readonly string[] {
-  const examples = all.filter(({ command }) => !command.includes('--install'))
+  const examples = all.filter(({ command }) => /id %> [^-]/.test(command))
   const needsOutput = 'install' in flags && !id.startsWith('reconfig')
   return Object.entries(flags).flatMap(([name, { required, multiple }]) => {
     if (required || (needsOutput && name === 'output')) return [`--${name}`, '0x1']
-    const values = examples.map(({ command }) => new RegExp(`id %> [^-].* --${name} (\\S+)`).exec(command)?.[1])
-    return multiple && values.every((value) => value !== undefined) ? [`--${name}`, values[0]!] : []
+    const values = examples.map(({ command }) => new RegExp(` --${name} (\\S+)`).exec(command)?.[1])
+    const isInAll = values.length > 0 && !values.includes(undefined)
+    return multiple && isInAll ? [`--${name}`, values[0]!] : []
   })
 }
 
@@ -84,15 +84,14 @@ export function manifestCommands(): readonly ManifestCommand[] {
     words: id.split(':'),
     summary: raw.summary ?? '',
     description: raw.description ?? '',
-    examples: (raw.examples ?? [])
-      .filter(({ command }) => NEEDS_SERVERS.test(id) || !CHANGES_MEMBERS.test(command))
-      .map(({ command }) =>
-        command.replaceAll('<%= config.bin %>', 'zkops').replaceAll('<%= command.id %>', id.replaceAll(':', ' ')),
-      ),
+    examples: (raw.examples ?? []).map(({ command }) =>
+      command.replaceAll('<%= config.bin %>', 'zkops').replaceAll('<%= command.id %>', id.replaceAll(':', ' ')),
+    ),
     takesJson: raw.enableJsonFlag === true,
     takesExecute: 'execute' in raw.flags,
     takesDryRun: 'dry-run' in raw.flags,
     takesTarget: 'connect' in raw.flags,
+    findsThisHost: 'connect' in raw.flags || 'config' in raw.flags,
     takesCredentials: 'auth-user' in raw.flags,
     ...pathUsage(raw),
     requiredFlags: requiredFlags(raw),

@@ -1,6 +1,7 @@
 /* Finds the outputs of the offline commands in the manifest, each with an example that writes it. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { examplesIn } from './example-places.ts'
 import { manifestCommands } from './manifest.ts'
 import { ROOT } from './run.ts'
 
@@ -36,7 +37,9 @@ const { commands } = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 
 const offline = manifestCommands().filter(({ needsServers }) => !needsServers)
 
 export function manifestOutputs(): readonly Output[] {
-  return offline.flatMap(({ id, words, examples }) => {
+  return offline.flatMap((manifestCommand) => {
+    const { id, words } = manifestCommand
+    const examples = examplesIn('files', [manifestCommand]).map(({ line }) => line)
     const { flags, args } = commands[id]!
     const command = words.join(' ')
     const output = (name: string, kind: Output['kind'], before: string): Output => {

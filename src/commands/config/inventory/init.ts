@@ -25,6 +25,8 @@ export default class ConfigInventoryInit extends ChangeCommand {
     'An existing inventory keeps its other entries and its comments. Changes are shown as a diff first, and the old file is kept.',
   ].join('\n\n')
   static override examples = [
+    example('Preview the inventory of the ensemble on this host.', '--dry-run'),
+    example('Save an address as zkops.yaml.', 'ssh://zk1 --sudo --ensemble prod --execute'),
     example('Preview an inventory built from one zoo.cfg.', '--config conf/zoo.cfg --ensemble prod --dry-run'),
     example(
       'Build a separate inventory from the files of all members.',

@@ -53,7 +53,7 @@ export const NETWORK_FINDINGS = {
   'network.cut-off': {
     summary: 'No member can be reached from this machine, so the state of the network between them is unknown.',
     cause: 'The network or name resolution of this machine failed, or the hosts of the members did.',
-    evidence: 'No connection was accepted or refused, and no exec command reached a member.',
+    evidence: 'No connection was accepted or refused, and no command could be run on a member.',
     remedy: 'Check the network and name resolution of this machine, or run the check from another host.',
     source: 'TCP handshakes',
   },
@@ -82,7 +82,7 @@ export const NETWORK_FINDINGS = {
   },
   'network.no-view': {
     summary: 'The network tests could not be run on a member.',
-    cause: 'The exec command failed, or the member has neither bash with timeout nor an nc that supports -z.',
+    cause: 'The host could not be reached, or the member has neither bash with timeout nor an nc that supports -z.',
     evidence: 'The member and the error output.',
     remedy:
       'Check that the host of the member can be reached. Install bash and timeout, or an nc that supports -z, on the member.',

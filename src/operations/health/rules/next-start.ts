@@ -27,7 +27,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     evidence: 'The running and the configured value of each setting.',
     remedy: ({ restart }) =>
       `Correct the file, or apply it with "${restart}". The settings in the file take effect at the next start.`,
-    source: "the member's conf or configuration response, compared with its zoo.cfg; needs exec or --local",
+    source: "the member's conf or configuration response, compared with its zoo.cfg; needs access to the host",
     needs: allOf(
       onHost(({ config }) => config !== null),
       memberNeed(whyUnreported, ({ answer }) => (answer?.settings.size ?? 0) > 0),
@@ -60,7 +60,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
       'The start time of the server and the modification time of the file. The finding is a warning if settings changed more than a minute after the start, and only a note if no run saw the earlier file.',
     remedy: applyFile,
     source:
-      'the modification time of zoo.cfg, and a hash of its settings in the state file, with exec or --local; files that servers rewrite themselves are excluded',
+      'the modification time of zoo.cfg, and a hash of its settings in the state file, with access to the host; files that servers rewrite themselves are excluded',
     needs: configAndStartTime,
     *check(member, { local, knownProcess }) {
       const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
@@ -88,7 +88,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     cause: 'The change is in progress, or it missed a quorum and the next leader that has it will apply it.',
     evidence: 'The file and its modification time.',
     remedy: `To discard the change: ${whileStopped('remove the file')} Compare it with the current membership: zkops reconfig show`,
-    source: '<zoo.cfg>.dynamic.next, with exec or --local; QuorumPeer.setLastSeenQuorumVerifier',
+    source: '<zoo.cfg>.dynamic.next, with access to the host; QuorumPeer.setLastSeenQuorumVerifier',
     needs: onHost(({ config }) => config !== null),
     *check(member, { at, local }) {
       const { file, proposedAtMs = null } = local.get(memberKey(member))?.config ?? {}
@@ -106,7 +106,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
       'The image declares a volume, and the deployment mounts nothing there. The official image has two: /data and /datalog.',
     evidence: 'The directory and the path of its volume.',
     remedy: `Do not remove the container yet. ${whileStopped('mount a named volume with a copy of the directory')}`,
-    source: 'the mounts of the server process, with exec or --local',
+    source: 'the mounts of the server process, with access to the host',
     needs: onHost(({ disks }) => disks.length > 0 && disks.every(({ mountRoot }) => mountRoot !== undefined)),
     perMember: true,
     *check(view) {

@@ -20,7 +20,7 @@ export const nextStart: Rule = rule({
     'The name of the fault, which --accept takes in a roll or a membership change. safeToStop is false if the server has more in memory than in its files.',
   remedy:
     'Correct the fault before the member restarts. If data files were deleted, do not stop it: run zkops data repair --remedy data.save-tree.',
-  source: 'the preflight, with exec or --local; see zkops help preflight',
+  source: 'the preflight, with access to the host; see zkops help preflight',
   needs: allOf(
     hostSurvey,
     memberNeed('process', (member, view) => wasConfigJudged(answersOf(member, view))),

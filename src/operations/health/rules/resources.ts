@@ -49,7 +49,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     cause: 'The limit is too low for the number of connections.',
     evidence: 'The percentage of the limit in use.',
     remedy: 'Raise the limit (LimitNOFILE in the systemd unit) before connections are refused.',
-    source: 'open_file_descriptor_count and max_file_descriptor_count; otherwise the process, with exec or --local',
+    source: 'open_file_descriptor_count and max_file_descriptor_count; otherwise the process, with access to the host',
     needs: reports('open_file_descriptor_count', 'max_file_descriptor_count'),
     limits: { warn: 75, critical: 90, unit: '%' },
     value: (member) =>
@@ -62,7 +62,8 @@ export const RESOURCE_RULES: readonly Rule[] = [
     cause: 'Old snapshots and logs are not purged (autopurge is off by default), or other files are growing.',
     evidence: 'The directory, its disk usage and the free space.',
     remedy: DISK_ADVICE,
-    source: 'the file system, with exec or --local; directories from conf, the AdminServer, the inventory or zoo.cfg',
+    source:
+      'the file system, with access to the host; directories from conf, the AdminServer, the inventory or zoo.cfg',
     needs: onHost(({ disks }) => disks.length > 0),
     limits: { warn: 70, critical: 85, unit: '%' },
     expectedInMaintenance: false,
@@ -91,7 +92,8 @@ export const RESOURCE_RULES: readonly Rule[] = [
     cause: 'Autopurge was enabled after the server started, fails (permissions), or does not count corrupt snapshots.',
     evidence: 'The number of snapshots older than two purge intervals, and the number that autopurge retains.',
     remedy: purgeAdvice,
-    source: 'autopurge.* in zoo.cfg and the snapshot modification times, with exec or --local; DatadirCleanupManager',
+    source:
+      'autopurge.* in zoo.cfg and the snapshot modification times, with access to the host; DatadirCleanupManager',
     needs: configAndStartTime,
     *check(member, view) {
       const { at, local } = view
@@ -210,7 +212,7 @@ export const RESOURCE_RULES: readonly Rule[] = [
     evidence: 'The swapped bytes now and in the previous run.',
     remedy:
       'Disable swap or set vm.swappiness to 1, and keep the heap smaller than physical memory. Sessions expire while the server waits for swapped pages.',
-    source: 'VmSwap of the server process, with exec or --local',
+    source: 'VmSwap of the server process, with access to the host',
     needs: onHost(({ swappedBytes }) => swappedBytes !== null),
     *check(member, view) {
       const bytes = view.local.get(memberKey(member))?.swappedBytes ?? 0

@@ -57,7 +57,7 @@ export const TIME_RULES: readonly Rule[] = [
     remedy:
       'Run chrony or another NTP client on all members. Clock skew does not affect sessions, but does affect TTL znodes, container znodes and logs.',
     source:
-      'the Date header of AdminServer responses, which cannot show offsets under two seconds; exact with exec or --local',
+      'the Date header of AdminServer responses, which cannot show offsets under two seconds; exact with access to the host',
     needs: inEnsemble(adminReports('clock_low', 'clock_high')),
     limits: { warn: 100, critical: 1000, unit: 'ms' },
     *check({ members }, limits) {

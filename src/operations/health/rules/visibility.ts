@@ -13,12 +13,13 @@ const SLOW_REMEDY = 'Check the host for high load or a hung mount. If the host i
 export const execFailed: Rule = memberRule({
   code: EXEC_FAILED,
   summary: "A member's host could not be checked, so a full disk would go unnoticed.",
-  cause: 'The exec command fails, for example because cron has no ssh agent, or the host is overloaded.',
+  cause:
+    'The command that reaches the host fails, for example because cron has no ssh agent, or the host is overloaded.',
   evidence:
     'The error of the command, and whether it timed out. A host has twice the timeout to answer, and at least 10 seconds. A slower host is only a note until that has lasted three runs or five minutes. Without a state file, it is a warning at once.',
   remedy:
     'Check that the host is up, and that this user can log in without a prompt: cron has no ssh agent. To accept that hosts are not checked, pass --no-local.',
-  source: 'exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
+  source: 'the address, or exec in zkops.yaml. A timeout is a note until it has lasted three runs or five minutes.',
   needs: allOf(
     hostChecks,
     ensembleNeed('host', ({ hostFailures }) => hostFailures !== undefined),
