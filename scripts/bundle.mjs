@@ -1,4 +1,17 @@
-// Bundles the commands into scripts in dist/; see "Start-up" in docs/architecture.md.
+/*
+ * Bundles the commands into scripts in dist/.
+ *
+ * zkops runs from cron and in shell loops, so a command loads as little as possible. `npm run bench -- startup`
+ * measures it.
+ *
+ * - The scripts are CommonJS, because Node 20 can cache no ES module. src/cli/start.ts keeps one V8 code cache for
+ *   each command, which its first run writes at the exit.
+ * - Modules, libraries, built-in modules and oclif's modules are evaluated on first use.
+ * - A known command runs with `QuickConfig`, which skips the large oclif.manifest.json and oclif's search for plugins
+ *   and themes.
+ * - The imports that would load help are cut, so commands cannot use `Command.log` or deprecated flags. This relies on
+ *   oclif's internals, so @oclif/core is pinned to an exact version.
+ */
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'

@@ -1,4 +1,16 @@
-/* The interface of an application module, and helpers for reading an application's znodes. */
+/*
+ * The interface of an application module, and helpers for reading an application's znodes.
+ *
+ * `inspect` loads the names and stats of a subtree once (`TreeSource.shape`). Each module recognizes its layouts among
+ * the candidates of survey.ts, reads values through values.ts, and lists the znodes that it covers (coverage.ts). For
+ * --history, a tracker derives who has which role, and events are the changes of these roles.
+ *
+ * Names from znodes enter printed commands only through quoting.ts. change/znodes/version-requirement.ts lists the
+ * data versions that applications depend on.
+ *
+ * A ClickHouse tree can have a million parts and log entries, so a live walk does not request their stats. A counter
+ * that seems to be behind is read again, because the walk reads it before the parts.
+ */
 
 import { secretIn } from '../formats/payload/secrets.ts'
 import { type DataValue, dataValue } from '../support/data-value.ts'

@@ -1,4 +1,10 @@
-/* The content of a repository according to its manifests. Loading it needs no decryption key. */
+/*
+ * The content of a repository according to its manifests. Loading it needs no decryption key.
+ *
+ * The content and history of each timeline are cached. Three archivers list about 50,000 logs a day, so their entries
+ * are packed. Entries, marks and pieces may have getters: do not copy them with the spread syntax, and avoid creating
+ * an object for each. legacy/ only reads what earlier releases stored.
+ */
 
 import { epochOf } from '../formats/zxid.ts'
 import { maxOf } from '../support/bigint.ts'

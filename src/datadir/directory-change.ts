@@ -1,4 +1,9 @@
-/* The plan of a command whose result is an output directory. */
+/*
+ * The plan of a command whose result is an output directory.
+ *
+ * output-refusal.ts decides whether the caller can write the directory, and new-directory.ts stages and publishes it.
+ * write/restored.ts writes every restored data directory.
+ */
 
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'

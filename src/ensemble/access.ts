@@ -1,4 +1,10 @@
-/* Loads the credentials and routes of a target in the form that the connection code expects. */
+/*
+ * Loads the credentials and routes of a target in the form that the connection code expects.
+ *
+ * The resolver combines flags, client properties and the inventory. `accessOf` loads the TLS material, the SASL
+ * mechanism and the AdminServer settings that every query takes, and `sessionAccess` adds the digest login for
+ * sessions.
+ */
 
 import {
   isImplicitScheme,

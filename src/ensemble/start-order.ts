@@ -4,6 +4,9 @@
  * An election compares only the members that take part. A member that starts later receives the leader's data, even if its
  * own is later. If storage has lost writes, or a member has returned from an older image, a quorum can therefore discard
  * acknowledged writes that a stopped member still has.
+ *
+ * operations/data/data-reader.ts reads the members' files for this decision, and election.ts orders the starts of a
+ * recovery. A roll needs no such check, because it is refused while another voter is stopped.
  */
 
 import { electionOrder } from '../datadir/startup/epoch/vote.ts'

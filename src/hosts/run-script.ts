@@ -1,4 +1,14 @@
-/* The one way to run shell code on a member's host, and to turn its failure into an error. */
+/*
+ * The one way to run shell code on a member's host, and to turn its failure into an error.
+ *
+ * `queryHost` reads, and `changeHost` writes. The inventory's own commands, such as `restart`, are run as written
+ * instead. Every process of an `exec` starts through `openSession` in net/remote/shared-ssh.ts, which adds the host's
+ * private ssh connection. Plans and messages show the command without it.
+ *
+ * In templates/exec/, account.sh alone changes the user, and launcher.sh alone evaluates a launcher. A script writes a
+ * single path through owner.sh, which finds the user who controls it. Below version-2 and zkops-undo, every writing
+ * command begins with `as_server`, and `save` takes the place of a redirection. test/canary/ checks both.
+ */
 import type { Executor } from '../net/remote/command.ts'
 import { type Frame, utf8 } from '../net/remote/frame.ts'
 import { lastLines } from '../net/remote/run.ts'

@@ -2,6 +2,17 @@
  * Resolves command-line arguments to snapshots and logs. A path is a file, a directory or zoo.cfg, or a backup
  * repository, and --member replaces a path. The code for directories, repositories and members is loaded on demand, so
  * reading a single file does not load it.
+ *
+ * Every offline command calls `openInput` with what it needs, and readers such as `openTree` resolve no paths
+ * themselves:
+ *
+ * - `logs`: the logs, and the snapshots that explain their gaps. A repository is fetched into a temporary directory.
+ * - `tree`: a snapshot or its directory, the logs and the point in time. A repository is fetched likewise.
+ * - `server`: the two directories of one server. A repository is refused. The doctor calls only the first half,
+ *   `serverLayout`, because it reports missing and undecided directories itself.
+ *
+ * datadir/read/reaches-point.ts alone decides whether files reach a requested point, and `disambiguate` settles an
+ * ambiguous --at for files and repositories alike.
  */
 
 import type { RepositorySource, TreeRequest } from '../backup/source.ts'

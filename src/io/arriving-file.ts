@@ -1,4 +1,8 @@
-/* A temporary file that the readers of this process can open before its content is complete. */
+/*
+ * A temporary file that the readers of this process can open before its content is complete.
+ *
+ * A restore replays its files while they arrive. Its tree is discarded unless every object is then verified.
+ */
 import { closeSync, openSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { arrivingSource } from './arriving-source.ts'

@@ -4,7 +4,11 @@
  *
  * By default only the handshake is sent, and the connection is closed at once, which releases a server that waits for more (an
  * election port waits for syncLimit ticks). Never use this on a plaintext election port, which would read the first
- * bytes of the handshake as a server id (QuorumCnxManager.handleConnection).
+ * bytes of the handshake as a server id (QuorumCnxManager.handleConnection), and keep a queue for it until it exits.
+ *
+ * A port that requires a client certificate aborts a TLS 1.2 handshake before Node reports the peer's chain, so the
+ * chain is read at the `keylog` event. zkops has no member's key, so it ends a quorum TLS handshake once the chain has
+ * arrived. That needs one round trip, so a single remote command can relay it past a firewall.
  */
 
 import type { X509Certificate } from 'node:crypto'

@@ -1,4 +1,9 @@
-/* Opens a TCP connection to a server: directly, or through the `exec` of its member (see `relay/`). */
+/*
+ * Opens a TCP connection to a server: directly, or through the `exec` of its member (see `relay/`).
+ *
+ * Every connection is opened here, with the `Routes` that ensemble/routes.ts provides for the target. Code that times
+ * out on a relayed connection calls `routeFault()` before it blames the server. For sessions, `withSession` does that.
+ */
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ErrorCode, ZkopsError } from '../support/errors.ts'

@@ -1,6 +1,9 @@
 /*
  * A change of the static server list that is rolled out one member at a time. Until the last restart, some members count
  * votes by the old list and some by the new one, so the change is safe only if all their quorums overlap.
+ *
+ * `config generate` and `roll restart` use it. The container's start.sh has no zkops, so it repeats the overlap test
+ * in awk, and a property test compares the two.
  */
 import { type Counterexample, checkPlan, type Step } from './check-plan.ts'
 import { oneByOne } from './one-by-one.ts'

@@ -9,6 +9,10 @@
  * 3. Flags take precedence over the environment, and the environment over the inventory.
  *
  * The readers are imported on first use, because most offline commands need no target.
+ *
+ * An operation receives a `Target`, or a `LazyTarget` if it may need none. Roles, zxids and processes are observed
+ * again before each step, but what the target means never changes. default-input.ts turns the server that is found
+ * into the --config or --member of an offline command.
  */
 
 import type { CredentialGap } from '../config/inventory/host-credentials.ts'

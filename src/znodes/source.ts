@@ -1,4 +1,13 @@
-/* A tree of znodes that is read by path: offline from a snapshot and logs, or live from a server. */
+/*
+ * A tree of znodes that is read by path: offline from a snapshot and logs, or live from a server.
+ *
+ * `openOfflineTree` and `withLiveTree` open one. A missing znode and an unreadable one are distinct results, not
+ * exceptions.
+ *
+ * Read many values with `scan`: offline, it reads each file once, while every call of `data` decompresses a compressed
+ * snapshot from its start. To read one znode or its children, pass a `focus` to `openOfflineTree`, which then loads
+ * only that part if it can.
+ */
 
 import type { AclTable } from '../formats/snapshot/acls.ts'
 import { type NodeKind, nodeKind, ttlMs } from '../formats/snapshot/node.ts'

@@ -1,6 +1,10 @@
 /*
  * Runs a job that installs all servers of an ensemble. Each phase is completed on every host before the next begins. The
  * same command continues an interrupted job, so its journal blocks no other change.
+ *
+ * --install stages files as change/member/ does, and runs the generated install.sh. Every phase can be repeated. For a
+ * joiner, templates/exec/peer.sh reads a member's installation, and operations/config/joiner/ turns it into functions
+ * of the install script.
  */
 
 import type { Target } from '../../config/inventory/target.ts'

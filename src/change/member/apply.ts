@@ -4,6 +4,9 @@
  * The member is started only on files that are all old or all new, and only if their simulated start succeeds. The files
  * show how far an interrupted run got, so the same command continues it. Its journal only tells a completed put from one
  * that has not begun, and blocks no other change.
+ *
+ * The local change leaves an undo bundle in the copy, which put.ts turns into calls of templates/exec/put.sh. Each
+ * script checks a lease, and the last one a fingerprint of the files.
  */
 
 import { isDeepStrictEqual } from 'node:util'

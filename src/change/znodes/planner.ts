@@ -1,4 +1,10 @@
-/* Turns the desired and live states of znodes, given in tree order, into edits. Memory use depends on the depth. */
+/*
+ * Turns the desired and live states of znodes, given in tree order, into edits. Memory use depends on the depth.
+ *
+ * All changes to znodes plan here. A resumed change and an undo both plan from the current state, so neither has to
+ * know how far an interrupted run got. The changes use the shared runner with their own journal directory and no lock
+ * znode, so they neither block a roll nor need permission outside their subtree.
+ */
 
 import { parentPath } from '../../support/znode-path.ts'
 import { type Access, denialText } from './access.ts'

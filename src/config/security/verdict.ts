@@ -1,4 +1,9 @@
-/* The answers to whether a store, a certificate or a login will work. */
+/*
+ * The answers to whether a store, a certificate or a login will work.
+ *
+ * This directory alone gives them, and ensemble/security/ reads the evidence. verifiers.ts says who verifies a
+ * certificate, and a test compares chain.ts with Java's trust manager.
+ */
 
 type StoreFault = 'missing' | 'access' | 'timeout' | 'password' | 'format' | 'no-key'
 

@@ -1,6 +1,17 @@
 /*
  * Predicts whether a server accepts a configuration file, and its error message if not, by following
  * QuorumPeerConfig.parse step by step. Other files and name lookups are accessed through ServerView.
+ *
+ * With this model, `config lint` needs no JVM.
+ *
+ * - With several faults, a server reports the first in hash table order. That order is computed as in Java 9 and
+ *   later.
+ * - JVM flags are part of the input: for example, only a flag allows several addresses in a `server.N` entry.
+ * - Host names are resolved only where the parser needs them: static client addresses, the client address of the
+ *   server's own entry if there is a static one to compare, and all hosts with `kerberos.canonicalizeHostNames`. The
+ *   verdict is computed once to collect the names, which are resolved concurrently, and then again.
+ * - A metrics provider that is not part of ZooKeeper counts as missing from the class path.
+ * - A test compares the key tables with the string constants in each release's classes, in both directions.
  */
 
 import { isProblem } from '../files/problem.ts'

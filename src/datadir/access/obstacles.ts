@@ -4,6 +4,8 @@
  *
  * A start creates version-2 and writes a snapshot of its last zxid, over any file of that name. A member replaces its
  * epoch files through temporary files. The first transaction opens a log that is named after the next zxid.
+ *
+ * The evidence comes from this machine, a survey or a bundle. space-obstacles.ts judges the space.
  */
 
 import { posix } from 'node:path'

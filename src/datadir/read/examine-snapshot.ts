@@ -9,6 +9,9 @@
  *    in the tree is newer.
  * 4. The verdict is "damaged" if any finding is an error. Whether a server loads the file is decided separately
  *    (formats/snapshot/server.ts), because servers check less and depend on the name and their settings.
+ *
+ * `verdict` (is the file intact?) and `serverAccepts` differ. Servers skip some intact files, such as one with a wrong
+ * name, and load some damaged ones, such as a gzip file cut inside its last block.
  */
 
 import { statSync } from 'node:fs'

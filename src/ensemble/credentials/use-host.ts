@@ -1,4 +1,10 @@
-/* Adds the client settings of zkCli.sh to a target, if the user asks for them or no connection is possible otherwise. */
+/*
+ * Adds the client settings of zkCli.sh to a target, if the user asks for them or no connection is possible otherwise.
+ *
+ * `credentialGap` (config/inventory/host-credentials.ts) alone decides whether a target needs them, and this directory
+ * is loaded only then. The launcher's files are interpreted as for `config lint`, because a caller without root must
+ * not run the code of the server's user.
+ */
 
 import type { TargetBase } from '../../config/inventory/build-target.ts'
 import type { ClientConfigs } from '../../config/inventory/credentials.ts'

@@ -1,6 +1,11 @@
 /*
  * Turns a host address, or the lack of one, into a target. The results are cached for the length of a command, so that
  * its target stays the same while it stops and starts servers.
+ *
+ * The result is an inventory in memory. templates/exec/discover.sh reports a host's servers, the pure choose.ts
+ * selects and confirms them, and each platform has one file that finds the ways to the peers. local-report.ts gives
+ * the same report of this machine's running servers without a shell, and a test compares the two. An unconfirmed
+ * member gets an `exec` that fails with the reason, so no command needs a case for it.
  */
 
 import { baseOfConnect, type TargetBase } from '../../config/inventory/build-target.ts'

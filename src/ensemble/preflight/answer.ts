@@ -1,4 +1,11 @@
-/* The results of the preflight checks. A `no` refuses the change, and an `unknown` lets it proceed. */
+/*
+ * The results of the preflight checks. A `no` refuses the change, and an `unknown` lets it proceed.
+ *
+ * This directory is the pure part of the preflight. A `yes` comes only from `passIfExamined`, which takes everything
+ * that the question needs, and returns `unknown` if one of these was not examined. operations/ensemble/preflight.ts
+ * adds the probes and the data comparison. In operations/, roll/checks/preflight.ts and reconfig/checks/host-checks.ts
+ * say which members a change depends on. Add a new check there, not to a command.
+ */
 
 import type { Problem } from '../../config/security/verdict.ts'
 import { type Refusal, refusal } from '../../support/change.ts'

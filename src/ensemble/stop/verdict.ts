@@ -3,6 +3,8 @@
  *
  * The answer is no if the server has more in memory than in its files. That also holds if the other members have the
  * data, because a voter that has forgotten transactions can elect a leader that lacks them.
+ *
+ * Query the server before you list or read the files, so that they must contain its zxid.
  */
 import { type Ensemble, spareVoters } from '../../config/ensemble.ts'
 import { nearestRelease } from '../../config/release.ts'

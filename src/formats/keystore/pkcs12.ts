@@ -7,6 +7,9 @@
  *
  * Java trusts a certificate without a key only if it has Oracle's trusted key usage attribute, which keytool writes and
  * openssl does not (PKCS12KeyStore.loadSafeContents).
+ *
+ * This directory reads JKS and PKCS12 with the ciphers of node:crypto. Node's own reader does not expose trust stores,
+ * and node-forge or pkijs would add a whole cryptography library for two key derivations.
  */
 import { createHmac } from 'node:crypto'
 import { decrypt, iterations, type StoredKey, UnknownCipher } from './decrypt.ts'

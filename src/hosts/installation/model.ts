@@ -1,4 +1,11 @@
-/* How a server is installed and run, according to its host. A fact that could not be observed is undefined. */
+/*
+ * How a server is installed and run, according to its host. A fact that could not be observed is undefined.
+ *
+ * One set of shell functions answers this for the survey, the new-host check and this machine alike: processes.sh
+ * lists the servers, services.awk judges the output of `systemctl show`, and installation.sh prints the record.
+ * datadir/installation/ parses it for a whole host, and this directory for one server. A container gets container.sh
+ * instead, which has no units.
+ */
 import type { Unit } from '../../datadir/installation/record.ts'
 
 export type { Unit }

@@ -1,4 +1,10 @@
-/* What a change needs from whatever runs a server: systemd, a start script, a container engine or written commands. */
+/*
+ * What a change needs from whatever runs a server: systemd, a start script, a container engine or written commands.
+ *
+ * This directory alone stops and starts a server. choose.ts decides from the installation record what runs it, each
+ * kind of supervisor has one file, and `memberActions` puts the written commands first. stopped.ts answers whether a
+ * server has stopped: a change of files needs a yes, and a restart continues unless the answer is no.
+ */
 import type { Refusal } from '../../support/change.ts'
 import type { Obstacle } from '../launcher/launcher.ts'
 import type { NextCommand } from '../launcher/next-command.ts'

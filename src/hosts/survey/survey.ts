@@ -1,4 +1,13 @@
-/* Surveys a member's host in one round trip, for every command that needs its process, files or disks. */
+/*
+ * Surveys a member's host in one round trip, for every command that needs its process, files or disks.
+ *
+ * No other code looks for the server process on a member. One read-only script, templates/exec/survey.sh, returns the
+ * facts. A file is `read`, `missing`, `denied` or `failed`, so a missing permission never counts as an absence.
+ * Without `config` in the inventory, the server is identified by its data directory, its id and port, or the process
+ * on its client port. Only a diagnosis guesses.
+ *
+ * A routine survey of a running server evaluates no launcher: pass `withInstallation` for the whole record.
+ */
 import { installationLibrary } from '../../datadir/installation/script.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import type { Executor } from '../../net/remote/command.ts'

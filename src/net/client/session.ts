@@ -1,4 +1,15 @@
-/* Opens a session with the built-in client, or with the native one on request. */
+/*
+ * Opens a session with the built-in client, or with the native one on request.
+ *
+ * No npm client offers TLS, SASL and multiRead, so the protocol is implemented here, on formats/wire.
+ *
+ * Reads are retried in two places. The client repeats a throttled read within a shrinking window, and splits refused
+ * batches. change/znodes/recovering-session.ts repeats a read after any error that `isTransient` accepts, and waits
+ * for a server in between.
+ *
+ * A server drops the connection when it gets an unknown request type. The first request of each newer type is
+ * therefore sent alone, and its answer decides whether fallbacks.ts is used.
+ */
 
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { HostPort } from '../../support/host-port.ts'

@@ -4,6 +4,10 @@
  * The script is the single argument of `sh -c`, so an executor that loses the quoting runs no part of it. kubectl puts
  * that argument into a URL, which proxies limit to 8 KiB. A long script therefore goes to standard input. If the
  * executor forwards none, or the script needs it for data, the script is sent as an argument, compressed if the member can decompress it.
+ *
+ * A script prints `section KIND DETAIL`, and `try COMMAND` attaches a failure to the current section. A section counts
+ * only once the next one has begun. Process 1 of a container may be the JVM, which reaps no orphans, so every process
+ * of a script needs a parent that waits for it.
  */
 
 import { randomBytes } from 'node:crypto'

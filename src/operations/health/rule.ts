@@ -1,4 +1,9 @@
-/* Types and helpers for health rules. The rules are in rules/, grouped by subject. */
+/*
+ * Types and helpers for health rules. The rules are in rules/, grouped by subject.
+ *
+ * A rule finds faults, and its `needs` field names the data that it requires. Without that data it is not checked, and
+ * a property test hides evidence to confirm that no fault then passes.
+ */
 
 import { memberKey, memberName } from '../../ensemble/overview.ts'
 import { type Remedy, remedyText } from '../../ensemble/remedies.ts'

@@ -1,3 +1,14 @@
+/*
+ * The table of the servers' log messages, which `diagnose` and `explain` share.
+ *
+ * Each rule has a literal, and optionally patterns for its record and stack trace. Three more tables identify routine
+ * messages, the faults of clients, and faults that share a code (advice/). operations/diagnose/ turns the events into
+ * incidents.
+ *
+ * To add a cause, add its rule and code, and an incident in test/helpers/incidents/.
+ * `node --import tsx scripts/incidents/main.ts NAME` records that incident on real servers.
+ */
+
 import { CLIENT_LITERALS } from './client.ts'
 import { FATAL_RULES } from './fatal.ts'
 import { LIFECYCLE_RULES } from './lifecycle.ts'

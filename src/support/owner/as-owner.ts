@@ -7,6 +7,9 @@
  *
  * The effective user is that of the whole process. It changes only for one synchronous call, so that no import, child
  * process or other write of zkops ever sees it.
+ *
+ * Root repeats a denied call in the same open directory, which covers files that root has left behind and blocks that
+ * are reserved for it.
  */
 
 import { closeSync, constants, existsSync, fstatSync, openSync, readlinkSync } from 'node:fs'

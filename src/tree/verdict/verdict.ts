@@ -3,6 +3,10 @@
  * servers and pass it to this module. An equal or higher zxid is not evidence of equal data.
  *
  * The members are judged in pairs (pairs.ts), and those that agree are grouped (groups.ts).
+ *
+ * This directory is pure. znodes/members/ gathers the evidence from servers, and operations/data/compare/ from files.
+ * `historyTally` judges whether one member's writes are in another's history when their zxids differ. `data compare`,
+ * `recover` and the resync proof need that before they discard a member's files.
  */
 
 import { epochOf } from '../../formats/zxid.ts'

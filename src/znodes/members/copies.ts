@@ -5,6 +5,8 @@
  * the first and third round, no transaction changed that state in between, so every healthy member shows it in the
  * second. This is decided for each part of a znode that transactions change separately. A part that changed on every
  * member was overwritten by the same transactions, and is not a difference.
+ *
+ * At a barrier, every member must reach the highest zxid of any reply, because `sync` is not a quorum operation.
  */
 
 import { aclSummary, isMasked, PERM, sameAcl } from '../../change/znodes/acl.ts'

@@ -7,6 +7,8 @@
  *
  * A chain is a contiguous part of the source's history, and a run is a range of consecutive zxids in it. A mark
  * identifies a transaction by its zxid, time and hashes. Stored objects that end below `floorZxid` have expired.
+ *
+ * After each manifest, a writer reads those of the others, and withdraws its own if they conflict.
  */
 
 import type { Position } from '../../../backup/format.ts'

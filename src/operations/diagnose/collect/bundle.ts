@@ -1,4 +1,8 @@
-/* The format of a diagnostic bundle (docs/formats.md). Collected data is always diagnosed from a bundle. */
+/*
+ * The format of a diagnostic bundle (docs/formats.md). Collected data is always diagnosed from a bundle.
+ *
+ * --collect always redacts it. Paths and host names from a member are never looked up on the operator's machine.
+ */
 
 import { lstatSync } from 'node:fs'
 import { join } from 'node:path'

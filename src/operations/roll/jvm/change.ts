@@ -1,4 +1,10 @@
-/* Plans and judges the new JVM flags of each member for `roll config`. */
+/*
+ * Plans and judges the new JVM flags of each member for `roll config`.
+ *
+ * edit.ts proposes edits of the launcher's files, and templates/exec/launcher.sh runs the real launcher with them in
+ * place of those on disk. In hosts/launcher/, readers.ts says who else reads a file, and next-command.ts predicts the
+ * command line that the preflight compares with the running one.
+ */
 
 import type { RollMember } from '../../../change/restart/view.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
