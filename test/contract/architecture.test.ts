@@ -39,10 +39,10 @@ test('every name is declared in the file that the page gives for it', () => {
   expect(misplaced.map(([text]) => text)).toEqual([])
 })
 
-test('every other name occurs in the code', () => {
+test('a name without a file occurs in cli/ or support/', () => {
   const names = codeSpans(page.replace(NAME_IN_FILE, '')).filter((span) => IDENTIFIER.test(span))
   const missing = new Set(names)
-  const files = ['src', 'test/helpers'].flatMap((directory) =>
+  const files = ['src/cli', 'src/support'].flatMap((directory) =>
     readdirSync(join(ROOT, directory), { recursive: true, encoding: 'utf8' }).map((file) =>
       join(ROOT, directory, file),
     ),
