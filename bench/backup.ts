@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,6 +11,7 @@ import { locate } from '../src/sandbox/locate.ts'
 import { findProgram } from '../src/sandbox/programs.ts'
 import { findSandbox } from '../src/sandbox/state.ts'
 import { noProgress } from '../src/support/progress.ts'
+import { installProgram } from '../test/helpers/programs/conda.ts'
 import { numbers, value } from './generate-log.ts'
 import { dataDirectory } from './inputs.ts'
 import type { BenchOptions } from './main.ts'
@@ -23,20 +24,31 @@ const IN_FLIGHT = 500
 /** The default of `backup archive`. */
 const INTERVAL_MS = 5000
 
+/** conda-forge's newest restic at the time of the first run, or why it is not available. */
+async function installRestic(): Promise<{ readonly program: string; readonly version: string } | string> {
+  if (findProgram('micromamba') === undefined) return 'restic is not available: micromamba is not installed'
+  try {
+    const program = await installProgram('restic', 'restic')
+    return { program, version: JSON.parse(execFileSync(program, ['version', '--json'], { encoding: 'utf8' })).version }
+  } catch (error) {
+    return `restic is not available: ${(error as Error).message}`
+  }
+}
+
 /** `backup create` and `backup restore` against restic, on a data directory with one snapshot and its logs. */
 export async function* backup(root: string, { megabytes }: BenchOptions): AsyncGenerator<Row> {
+  const peer = await installRestic()
   const folder = mkdtempSync(join(tmpdir(), 'zkops-bench-'))
   const [repo, peerRepo, extracted, output] = ['repo', 'restic', 'extracted', 'out'].map((name) =>
     join(folder, name),
   ) as [string, string, string, string]
   const zkops = (...args: string[]): Command => [process.execPath, join(root, 'bin/run.js'), ...args]
-  const restic = (...args: string[]): Command => [
+  const restic = (program: string, ...args: string[]): Command => [
     'env',
     'RESTIC_PASSWORD=bench',
-    'restic',
-    '--no-cache',
-    '-r',
-    peerRepo,
+    `RESTIC_CACHE_DIR=${join(folder, 'restic-cache')}`,
+    `RESTIC_REPOSITORY=${peerRepo}`,
+    program,
     ...args,
   ]
   const fresh = (path: string, command: Command): Run => {
@@ -46,8 +58,9 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
   }
   const size = (path: string): number =>
     Number.parseInt(spawnSync('du', ['-sb', path], { encoding: 'utf8' }).stdout, 10)
-  const missing = findProgram('restic') === undefined ? 'restic is not installed' : undefined
+  const missing = typeof peer === 'string' ? peer : undefined
   try {
+    if (typeof peer !== 'string') yield { job: 'restic from conda-forge', value: peer.version, target: '', ok: null }
     const data = await dataDirectory(folder, megabytes)
     runOnce(['sh', '-c', 'cat "$0"/version-2/*', data], [0])
     const [creates, backups, earlier]: [Run[], Run[], Run[]] = [[], [], []]
@@ -59,20 +72,19 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
         )
       }
       creates.push(fresh(repo, zkops('backup', 'create', data, '--repo', repo)))
-      if (missing !== undefined) continue
-      fresh(peerRepo, restic('init'))
-      backups.push(runOnce(restic('backup', data), [0]))
+      if (typeof peer === 'string') continue
+      fresh(peerRepo, restic(peer.program, 'init'))
+      backups.push(runOnce(restic(peer.program, 'backup', data), [0]))
     }
     yield headline(
-      slower('create : restic backup', creates, missing ?? backups, 1.15),
+      slower('create : restic backup', creates, missing ?? backups, 1),
       '`backup create`, 1 M znodes and 1 GB of logs',
       '`restic backup`',
     )
     if (baseline !== undefined) yield slower('create : the baseline', creates, earlier)
     yield peakAtMost('create: peak', creates, 350)
     yield told('size of the repository', size(repo) / 1e6, 'MB')
-    if (missing !== undefined) return
-    yield told('the same : restic', size(repo) / size(peerRepo), 'x')
+    if (missing === undefined) yield told('the same : restic', size(repo) / size(peerRepo), 'x')
 
     const restores: Run[] = []
     const peers: Run[] = []
@@ -83,12 +95,13 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
       if (baseline !== undefined) {
         earlierRestores.push(fresh(output, [process.execPath, join(baseline, 'bin/run.js'), ...restoring]))
       }
-      const fetch = fresh(extracted, restic('restore', 'latest', '--target', extracted))
+      if (typeof peer === 'string') continue
+      const fetch = fresh(extracted, restic(peer.program, 'restore', 'latest', '--target', extracted))
       const build = fresh(output, zkops('snapshot', 'build', join(extracted, data), '--output', output, '--execute'))
       peers.push({ wallMs: fetch.wallMs + build.wallMs, cpuMs: fetch.cpuMs + build.cpuMs, peakMiB: build.peakMiB })
     }
     yield headline(
-      slower('restore : restic restore and snapshot build', restores, peers, 0.8),
+      slower('restore : restic restore and snapshot build', restores, missing ?? peers, 0.9),
       '`backup restore` of that backup',
       '`restic restore`, then `snapshot build`',
     )
