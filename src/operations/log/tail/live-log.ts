@@ -37,7 +37,7 @@ export type FileState = 'same' | 'cut' | 'rewritten' | 'removed'
 /** Most polls find few records or none. */
 const FIRST_READ_BYTES = 64 << 10
 /** Reads grow beyond this size only for a record that does not fit. */
-const PREFERRED_READ_BYTES = 4 << 20
+const PREFERRED_READ_BYTES = 1 << 20
 /** The framing and the header up to the timestamp, which are enough to identify a record. */
 const MARK_BYTES = FIELD.type
 
