@@ -13,7 +13,8 @@ import type { Repository } from './repository.ts'
 
 const release = createBufferReleaser()
 
-const CHUNK_BYTES = 1 << 20
+/** A replay reads this much in each turn of the event loop. With larger chunks, it falls behind the transfers. */
+const CHUNK_BYTES = 512 << 10
 /** The length of a record follows its checksum. */
 const CHECKSUM_BYTES = 8
 
@@ -40,9 +41,8 @@ async function* readStoredBytes(
 
 /** Verifies the size and hash, which needs no decryption key. Throws `input.damaged-object`. */
 export async function checkObject(repository: Repository, object: StoredObject, signal: AbortSignal): Promise<void> {
-  for await (const _ of readStoredBytes(repository, object, signal)) {
-    // The checks run at the end of the stream.
-  }
+  // The checks run at the end of the stream.
+  for await (const chunk of readStoredBytes(repository, object, signal)) release(chunk)
 }
 
 /**

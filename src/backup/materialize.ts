@@ -79,7 +79,8 @@ export async function materialize(
     earlyRead = readEarly?.(materialized, readerProgress)
     // The failure is reported after the transfer.
     earlyRead?.catch(() => {})
-    await transferAll(transfers, progress)
+    // A replay cannot begin until it has the snapshot, so the logs must not compete with it.
+    await transferInStages([transfers.slice(0, snapshots.length), transfers.slice(snapshots.length)], progress)
     isFetched = true
     await earlyRead
     return materialized
@@ -108,14 +109,15 @@ function phasesWhen(isShown: () => boolean, progress: Progress): Progress {
   }
 }
 
-async function transferAll(transfers: readonly Transfer[], progress: Progress): Promise<void> {
+async function transferInStages(stages: readonly (readonly Transfer[])[], progress: Progress): Promise<void> {
   let done = 0
-  await mapConcurrent(transfers, PARALLEL_FILES, ({ file, chunks }) =>
-    file.fill(chunks, (bytes) => {
-      done += bytes
-      progress.update(done)
-    }),
-  )
+  const onWritten = (bytes: number): void => {
+    done += bytes
+    progress.update(done)
+  }
+  for (const transfers of stages) {
+    await mapConcurrent(transfers, PARALLEL_FILES, ({ file, chunks }) => file.fill(chunks, onWritten))
+  }
 }
 
 /** A `jute.maxbuffer` that is large enough to read the objects. */
