@@ -108,9 +108,9 @@ function chooseBatching(
   const isLarge = selectedBytes > THREAD_THRESHOLD_BATCHES * batchBytes
   // Compressed files are decompressed from the start for each batch, so they need the largest batches.
   const isParallel = isLarge && coreCount() > 1 && !sources.some((file) => /\.(gz|snappy)$/.test(file))
-  // With a thread, several batches are in memory at once, so each gets half the size.
-  if (isParallel) return { isParallel, sizeBytes: Math.ceil(batchBytes / 2), batchCount: BATCHES_WITH_THREAD }
-  return { isParallel, sizeBytes: Math.min(batchBytes, upperBoundBytes), batchCount: 1 }
+  if (!isParallel) return { isParallel, sizeBytes: Math.min(batchBytes, upperBoundBytes), batchCount: 1 }
+  // With a thread, several batches are in memory at once, so they share the size.
+  return { isParallel, sizeBytes: Math.ceil(batchBytes / BATCHES_WITH_THREAD), batchCount: BATCHES_WITH_THREAD }
 }
 
 /** Whether each source of the batch is uncompressed. `cache` keeps the answers for later batches. */
