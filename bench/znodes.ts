@@ -107,9 +107,17 @@ export async function* znodes(root: string, { megabytes }: BenchOptions): AsyncG
       const names = Array.from({ length: width }, (_, index) => `/wide/item-${String(index).padStart(10, '0')}`)
       await fill(connect, ['/wide', ...names])
     }
-    for (const command of parts.includes('list') ? ['du --json', 'ls --long'] : []) {
-      const row = peak(`${command} of ${children}`, zkops(...command.split(' '), '/wide'))
-      yield headline(row, `\`znode ${command}\`, one parent with ${children}`, '')
+    if (parts.includes('list')) {
+      const rounds = Array.from({ length: SLOW_ROUNDS }, () => ({
+        usage: zkops('du', '--json', '/wide'),
+        listing: zkops('ls', '--long', '/wide'),
+      }))
+      const [usages, listings] = [rounds.map(({ usage }) => usage), rounds.map(({ listing }) => listing)]
+      const jobOf = (command: string): string => `\`znode ${command}\`, one parent with ${children}`
+      yield headline(peakAtMost(`du --json of ${children}, peak`, usages, 400), jobOf('du --json'), '')
+      const row = slower(`ls --long of ${children} : du --json`, listings, usages, 1.3)
+      yield headline(row, jobOf('ls --long'), '`znode du --json`')
+      yield peakAtMost('the same, peak', listings, 219)
     }
     if (parts.includes('wide')) {
       const file = join(folder, 'wide.jsonl')

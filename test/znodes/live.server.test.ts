@@ -1,5 +1,6 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { type Session, withSession } from '../../src/net/client/session.ts'
+import { ZkopsError } from '../../src/support/errors.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { diskUsage } from '../../src/znodes/disk-usage.ts'
 import { znodeAt } from '../../src/znodes/listing.ts'
@@ -50,13 +51,60 @@ test('omits a child that is deleted during a listing', () =>
     expect(await collect(treeOf({ ...session, children }).list('/gone'))).toMatchObject([{ path: '/gone/kept' }])
   }))
 
-test('pipelines a listing and reads no further ahead than its window', () =>
-  connected(async (session) => {
-    let requests = 0
-    const exists: Session['exists'] = (path) => {
-      requests++
-      return session.exists(path)
-    }
-    for await (const _ of treeOf({ ...session, exists }).list('/s/wide')) break
-    expect(requests).toBe(100)
-  }))
+describe('a listing of many children', () => {
+  const paths = Array.from({ length: 3000 }, (_, i) => `/many/é${1000 + i}`)
+  const closed = paths.filter((_, i) => i % 400 === 7)
+  const open = paths.filter((path) => !closed.includes(path))
+  const statsOf = (session: Session, some: readonly string[]) =>
+    Promise.all(some.map((path) => treeOf(session).stat(path)))
+
+  beforeAll(() =>
+    connected(async (session) => {
+      const acl = [{ perms: 31, scheme: 'digest', id: 'app:x' }]
+      await session.create('/many', null)
+      await session.multi(
+        paths.map((path, i) => ({ type: 'create', path, data: i % 5 === 0 ? null : Buffer.alloc(i % 50) })),
+      )
+      await Promise.all(closed.map((path) => session.setAcl(path, acl)))
+    }),
+  )
+
+  test('equals their single stats, without those that vanish or deny access, in few requests', () =>
+    connected(async (session) => {
+      await session.create('/many/gone', null)
+      const children: Session['children'] = (path) => session.children(path).finally(() => session.delete('/many/gone'))
+      const exists = vi.fn(session.exists)
+      const source = treeOf({ ...session, children, exists })
+      expect(await collect(source.list('/many'))).toEqual(await statsOf(session, open))
+      expect(source.findings).toMatchObject([{ message: `no permission to read 8 znodes (first: ${closed[0]})` }])
+      expect(exists.mock.calls.length).toBeLessThan(50)
+    }))
+
+  // The batches are mocks of releases that check no ACL for exists.
+  test.each<[string, Session['multiStat']]>([
+    ['is denied', async (some) => some.map(() => 'server.no-auth')],
+    ['fails on a lost ACL', () => Promise.reject(new ZkopsError('server.marshalling-error', 'lost ACL'))],
+  ])('falls back to exists if a batch %s', (_, multiStat) =>
+    connected(async (session) => {
+      expect(await collect(treeOf({ ...session, multiStat }).list('/many'))).toEqual(await statsOf(session, open))
+    }),
+  )
+
+  test('reads no further ahead than its window', () =>
+    connected(async (session) => {
+      const multiStat = vi.fn(session.multiStat)
+      for await (const _ of treeOf({ ...session, multiStat }).list('/many')) break
+      await session.sync('/')
+      expect(multiStat.mock.calls.flat(2).sort()).toEqual(paths.slice(0, 2000))
+    }))
+
+  test('transfers no large values', () =>
+    connected(async (session) => {
+      const large = Array.from({ length: 100 }, (_, i) => `/large/${100 + i}`)
+      await session.create('/large', null)
+      await Promise.all(large.map((path) => session.create(path, Buffer.alloc(8192))))
+      const multiStat = vi.fn(session.multiStat)
+      expect(await collect(treeOf({ ...session, multiStat }).list('/large'))).toEqual(await statsOf(session, large))
+      expect(multiStat).not.toHaveBeenCalled()
+    }))
+})

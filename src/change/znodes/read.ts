@@ -1,7 +1,7 @@
 /* Pipelined reads of many znodes. Memory use depends on the child lists, not on the values. */
 
 import type { ReadResult, Session } from '../../net/client/types.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
+import { type ErrorCode, isCode, ZkopsError } from '../../support/errors.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { Connection } from './connection.ts'
 import { isFound, type LiveZnode, pathsOf } from './model.ts'
@@ -22,7 +22,7 @@ export const MANY_PATHS = 1 << 18
  * The errors with which a server reports its own failure to read a znode. A marshalling error is among them, because
  * that is the reply if a request throws, as it does for a znode whose ACL the server has lost.
  */
-export const FAULTS = [
+export const FAULTS: readonly ErrorCode[] = [
   'server.marshalling-error',
   'server.system-error',
   'server.runtime-inconsistency',

@@ -30,7 +30,7 @@ export async function listNames(source: TreeSource, options: ListOptions): Promi
   return requireFound(source, options.path, await source.children(options.path))
 }
 
-/** The children of a live znode, sorted by name. Each takes one request. Throws the errors of `requireFound`. */
+/** The children of a live znode, sorted by name. Throws the errors of `requireFound`. */
 export async function listZnode(
   source: TreeSource,
   options: ListOptions & AclOption,

@@ -24,6 +24,8 @@ const MAX_REQUEST_CHARS = 64 << 10
 /** All paths are server paths, which include the chroot. */
 export interface BatchReader {
   stats(paths: readonly string[]): Promise<readonly (LazyStat | Absent)[]>
+  /** Like `stats`, but undefined if an exists request for each path is cheaper: they are few, or their values large. */
+  statsIfCheaper(paths: readonly string[]): Promise<readonly (LazyStat | Absent)[] | undefined>
   children(paths: readonly string[]): Promise<readonly (readonly string[] | Absent)[]>
   /** The caller keeps the total size within BATCH_BYTES. */
   values(paths: readonly string[]): Promise<readonly (Buffer | null | Absent)[]>
@@ -85,23 +87,31 @@ export function batchReader(session: TreeReads): BatchReader {
       session.get,
     )
 
-  return {
-    // In a multiRead only getData returns a stat, so the values are transferred too and determine the batch size.
-    async stats(paths) {
-      const sampledBytes =
-        paths.length >= MIN_SAMPLED_PATHS ? await sampleValueBytes(paths) : await assumeValueBytes(paths)
-      const batchSize = sampledBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(Math.max(sampledBytes, recentMeanBytes))
-      // Unlike exists, getChildren checks the ACL on every release, as getData does.
-      const readOne = async (path: string) => lazyStat((await session.children(path)).stat)
-      const stats = await readInBatches(paths, batchSize, session.multiStat, readOne)
+  // In a multiRead only getData returns a stat, so the values are transferred too and determine the batch size.
+  const readStats = async (paths: readonly string[], sampledBytes: number): Promise<(LazyStat | Absent)[]> => {
+    const batchSize = sampledBytes >= LARGE_VALUE_BYTES ? 1 : valuesPerReply(Math.max(sampledBytes, recentMeanBytes))
+    // Unlike exists, getChildren checks the ACL on every release, as getData does.
+    const readOne = async (path: string) => lazyStat((await session.children(path)).stat)
+    const stats = await readInBatches(paths, batchSize, session.multiStat, readOne)
 
-      // Update the mean value size for later batches.
-      let bytes = 0
-      for (const stat of stats) if (!isAbsent(stat)) bytes += stat.dataLength
-      // A small batch moves the mean only in proportion to its size.
-      const weight = Math.min(1, paths.length / SAMPLE_EVERY)
-      if (paths.length > 0) recentMeanBytes += (bytes / paths.length - recentMeanBytes) * weight
-      return stats
+    // Update the mean value size for later batches.
+    let bytes = 0
+    for (const stat of stats) if (!isAbsent(stat)) bytes += stat.dataLength
+    // A small batch moves the mean only in proportion to its size.
+    const weight = Math.min(1, paths.length / SAMPLE_EVERY)
+    if (paths.length > 0) recentMeanBytes += (bytes / paths.length - recentMeanBytes) * weight
+    return stats
+  }
+
+  return {
+    async stats(paths) {
+      const canSample = paths.length >= MIN_SAMPLED_PATHS
+      return readStats(paths, canSample ? await sampleValueBytes(paths) : await assumeValueBytes(paths))
+    },
+    async statsIfCheaper(paths) {
+      if (paths.length < SAMPLE_EVERY || recentMeanBytes >= LARGE_VALUE_BYTES) return undefined
+      const sampledBytes = await sampleValueBytes(paths)
+      return sampledBytes >= LARGE_VALUE_BYTES ? undefined : readStats(paths, sampledBytes)
     },
     children: (paths) =>
       readInBatches(

@@ -1,21 +1,24 @@
 /* The TreeSource of a live server. Reads are not atomic, so concurrent changes may or may not be visible. */
 
 import { withConnection } from '../../change/znodes/connection.ts'
+import { FAULTS } from '../../change/znodes/read.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { LiveContext, LiveSession } from '../../ensemble/session.ts'
 import type { ZnodeStat } from '../../net/client/session.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { limitHeapGrowth, limitOldSpaceGrowth } from '../../support/heap-growth.ts'
 import { pipelined } from '../../support/pipelined.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
 import { checkPath, checkStoredPath, childPath } from '../../support/znode-path.ts'
-import { type Absent, isAbsent, requireFound, type TreeSource, type Znode, znodeOf } from '../source.ts'
-import { absentFor, batchReader } from './batches.ts'
+import { type Absent, type AclOption, isAbsent, requireFound, type TreeSource, type Znode, znodeOf } from '../source.ts'
+import { absentFor, BATCH_OPS, batchReader } from './batches.ts'
 import { type TreeReads, treeReads } from './reads.ts'
 import { liveScan } from './scan.ts'
 import { liveShape, type ShapeParts } from './shape.ts'
 import { liveSizes } from './sizes.ts'
+import { BATCHES_IN_FLIGHT, batchesOf } from './slices.ts'
 import { sortedWalk, type VisitedZnode } from './sorted-walk.ts'
 import { liveValues, znodeValues } from './values.ts'
 import {
@@ -31,7 +34,8 @@ import {
 
 /** At or above this number of znodes, a walk trades some speed for memory. */
 const LARGE_WALK_ZNODES = 50_000
-const NAMES_PER_CHUNK = 2000
+/** Each ACL takes a request, and more than the client keeps in flight would only wait in memory. */
+const ACLS_PER_BATCH = 32
 
 export interface LiveTreeOptions {
   /** The subtree of interest, which is validated before connecting. */
@@ -96,22 +100,37 @@ export function liveTree(
   }
 
   /**
-   * Lists the paths of the children in sorted order. One string takes far less memory than many, so the names are kept
-   * in chunks that are joined with slashes, which no name can contain.
+   * Lists the paths of the children in sorted batches. One string takes far less memory than many, so the names of a
+   * batch are kept joined with slashes, which no name can contain.
    */
-  const listChildPaths = async (path: string): Promise<Iterable<string>> => {
+  const listChildPaths = async (path: string, batchSize: number): Promise<Iterable<readonly string[]>> => {
     await limiter.take()
     const listing = requireFound(source, path, await request(path, session.children))
     recordFindings({ path, stat: listing.stat })
     const names = sortedByBytes(listing.names)
     const nameChunks: string[] = []
-    for (let from = 0; from < names.length; from += NAMES_PER_CHUNK) {
-      nameChunks.push(names.slice(from, from + NAMES_PER_CHUNK).join('/'))
-    }
+    for (const { batch } of batchesOf(names, batchSize)) nameChunks.push(batch.join('/'))
     return drainChildPaths(path, nameChunks)
   }
 
   const walkParts = { reader: batchReader(session), real: toServerPath, limiter }
+
+  /**
+   * Gives the results of `readZnode` with fewer requests. A batch reads values, which a server may deny or fail to
+   * authorize where it still answers exists, so those znodes are read again singly. No batch returns ACLs.
+   */
+  const readZnodes = async (paths: readonly string[], options: AclOption = {}): Promise<(Znode | Absent)[]> => {
+    await limiter.take(paths.length)
+    const stats = options.acl
+      ? undefined
+      : await walkParts.reader.statsIfCheaper(paths.map(toServerPath)).catch(ignoreCodes(...FAULTS))
+    const znodes = paths.map((path, i) => {
+      const stat = stats?.[i]
+      if (stat === undefined || stat === 'unreadable') return readZnode(path, options)
+      return stat === 'missing' ? stat : znodeAt(path, stat.full())
+    })
+    return Promise.all(znodes)
+  }
 
   /** Notes a znode that has very many children, or that is unreadable, in which case `stat` is null. */
   const recordFindings = ({ path, stat }: { path: string; stat: Pick<ZnodeStat, 'numChildren'> | null }): void => {
@@ -164,13 +183,17 @@ export function liveTree(
       return liveShape({ ...walkParts, unknownAcl, onZnode }, start, skip).finally(() => progress.finish())
     },
     async *list(parent, options) {
-      const readChild = async (path: string): Promise<Znode | Absent> => {
-        await limiter.take()
-        return readZnode(path, options)
-      }
-      for await (const [path, znode] of pipelined(await listChildPaths(parent), readChild)) {
-        if (znode === 'unreadable') unreadablePaths.add(path)
-        else if (znode !== 'missing') yield znode
+      const batchSize = Math.min(options?.acl ? ACLS_PER_BATCH : BATCH_OPS, limiter.batchSize)
+      const batches = await listChildPaths(parent, batchSize)
+      for await (const [paths, znodes] of pipelined(
+        batches,
+        (paths) => readZnodes(paths, options),
+        BATCHES_IN_FLIGHT,
+      )) {
+        for (const [i, znode] of znodes.entries()) {
+          if (znode === 'unreadable') unreadablePaths.add(paths[i]!)
+          else if (znode !== 'missing') yield znode
+        }
       }
     },
     sizes: (path) => liveSizes(walkSorted(path), path),
@@ -187,7 +210,10 @@ export function liveTree(
   return source
 }
 
-/** Yields the path for each name in the chunks. Each chunk is removed from the array, so that it can be freed. */
-function* drainChildPaths(parent: string, nameChunks: string[]): Generator<string> {
-  while (nameChunks.length > 0) for (const name of nameChunks.shift()!.split('/')) yield childPath(parent, name)
+/** Yields the paths of each chunk of names. The chunk is removed from the array, so that it can be freed. */
+function* drainChildPaths(parent: string, nameChunks: string[]): Generator<readonly string[]> {
+  while (nameChunks.length > 0) {
+    const names = nameChunks.shift()!.split('/')
+    yield names.map((name) => childPath(parent, name))
+  }
 }
