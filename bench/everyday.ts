@@ -6,8 +6,8 @@ import { debianPackages } from '../test/helpers/hosts/packages.ts'
 import { startEnsemble } from '../test/helpers/servers/ensemble.ts'
 import { client, writeLog } from './diagnose.ts'
 import type { BenchOptions } from './main.ts'
-import { type Command, ENV, median, runInTurn, runOnce } from './measure.ts'
-import { atMost, faster, peakAtMost, type Row, slower } from './rows.ts'
+import { type Command, ENV, median, runInTurn, runOnce, SLOW_ROUNDS } from './measure.ts'
+import { atMost, faster, headline, peakAtMost, type Row, slower } from './rows.ts'
 import { fill } from './znodes.ts'
 
 const ROUNDS = 15
@@ -51,11 +51,14 @@ export async function* everyday(root: string, { megabytes }: BenchOptions): Asyn
 
   const log = `${servers[0]!.logFile}.1`
   writeLog(log, Array.from({ length: 200 }, (_, n) => client(n)).join(''), megabytes)
-  // The output must be at least as long as the log.
-  const counted = `test "$("$@" | wc -c)" -ge ${megabytes * 1e6}`
-  const streamed = runOnce(
-    ['sh', '-c', counted, 'sh', ...program, 'logs', '--since', '2020-01-01', '--ensemble', name],
-    [0],
-  )
-  yield peakAtMost(`logs of ${megabytes} MB in ${(streamed.wallMs / 1000).toFixed(0)} s, peak`, [streamed], 100)
+  const logs: Command = [...program, 'logs', '--since', '2020-01-01', '--ensemble', name]
+  // The output must be at least as long as the log. This run also warms the caches.
+  runOnce(['sh', '-c', `test "$("$@" | wc -c)" -ge ${megabytes * 1e6}`, 'sh', ...logs], [0])
+  const [printed, diagnosed] = runInTurn([logs, [...program, 'diagnose', log]], SLOW_ROUNDS, {
+    exits: [0, 1],
+    warmUp: false,
+  })
+  const row = slower(`logs of ${megabytes} MB : diagnose`, printed!, diagnosed!, 1.5)
+  yield headline(row, '`ensemble logs`, 1 GB, with redaction', '`diagnose` on the same file')
+  yield peakAtMost('the same, peak', printed!, 84)
 }

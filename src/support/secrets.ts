@@ -8,18 +8,21 @@
 const PASSWORD = 'pass(?:word|wd|phrase)s?|secret|api[._-]?key'
 /** In application data, these can mean something else: a token may be a position or a lock. */
 const AMBIGUOUS_WORDS = 'token|_pwd|(?:(?<![a-z])|ssh)pass(?![a-z])'
-/** In a command, these may be followed by a file name instead of a secret. */
-const KEY_MATERIAL = [
+const KEYS = [
   'pwd|credentials?|jaas[._-]?config',
   '(?:secret|secret[._-]?access|private|account|shared|encryption|keystore)[._-]?key',
-  '(?:auth|access|session|security|bearer|refresh|api|sas)[._-]?token',
 ].join('|')
+/** In a command, these may be followed by a file name instead of a secret. */
+const KEY_MATERIAL = `${KEYS}|(?:auth|access|session|security|bearer|refresh|api|sas)[._-]?token`
 const SETTINGS = 'superDigest|(?:access|license)[._-]?key|(?:store|key)pass|bind[._-]?pw'
 
 /** The words that indicate a password reliably enough to refuse a command. */
 export const PASSWORD_WORD = `(?:${PASSWORD}|${AMBIGUOUS_WORDS})`
 
 export const SECRET_WORD = `(?:${PASSWORD}|${AMBIGUOUS_WORDS}|${KEY_MATERIAL}|${SETTINGS})`
+
+/** Occurs in exactly the texts that have a secret word. It omits the kinds of token, whose names are frequent in logs. */
+export const SECRET_STEM = `(?:${PASSWORD}|${AMBIGUOUS_WORDS}|${KEYS}|${SETTINGS})`
 
 /** A name with a secret word anywhere in it, unless it names a file, a switch or a Java class. */
 export const SUSPECT_NAME = String.raw`${SECRET_WORD}(?![\w.-]{0,40}(?:path|file|enabled|\.java|Exception)\b)[\w.-]{0,40}`

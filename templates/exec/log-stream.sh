@@ -60,8 +60,11 @@ file() {
   # The file is opened before it is checked, so that a rotation in between is noticed.
   exec 4<"$1"
   case $(beginning "$1") in "$2"*) ;; *) exit 9 ;; esac
-  if [ $unpack = cat ]; then tail -c "+$(($3 + 1))" <&4 2>/dev/null | head -c "$4"
-  else content "$1" | tail -c "+$(($3 + 1))"
+  if [ $unpack != cat ]; then content "$1" | tail -c "+$(($3 + 1))"
+  elif [ "$3" != 0 ] || ! command -v dd >/dev/null; then tail -c "+$(($3 + 1))" <&4 2>/dev/null | head -c "$4"
+  else
+    # A whole file can be long, and the large blocks of dd take a fifth of the processor time.
+    { dd bs=65536 count=$(($4 / 65536)); head -c $(($4 % 65536)); } <&4 2>/dev/null
   fi
 }
 

@@ -9,7 +9,7 @@ import { type Level, parseLevel } from '../../operations/diagnose/logs/lines.ts'
 import { streamLogs } from '../../operations/diagnose/logs/logs.ts'
 import { countOf } from '../../render/common/amounts.ts'
 import { printable } from '../../render/common/style.ts'
-import { type ServerLineJson, serverLineJson, serverLineText } from '../../render/ensemble/logs.ts'
+import { type ServerLineJson, serverLineJson, serverLinesText } from '../../render/ensemble/logs.ts'
 import { parseServerId } from '../../support/id64.ts'
 import { warn } from '../../support/warn.ts'
 
@@ -64,7 +64,6 @@ export default class EnsembleLogs extends StreamCommand {
     const { style, isTTY, width } = this.stdoutTerminal
     const isText = flags.format !== 'jsonl'
     const isScreen = isText && isTTY && !style.verbose
-    const render = isText ? serverLineText : serverLineJson
     const defaultLines = since === undefined ? DEFAULT_LINES : undefined
     await streamLogs({
       ids: [...(argv as string[]).map(parseServerId), ...member],
@@ -76,7 +75,10 @@ export default class EnsembleLogs extends StreamCommand {
       omitsProbes: isScreen,
       signal: this.signal,
       onLines: (lines) => {
-        this.output.write(lines.map((line) => render(line, style, isScreen ? width : undefined)).join(''))
+        const text = isText
+          ? serverLinesText(lines, style, isScreen ? width : undefined)
+          : lines.map(serverLineJson).join('')
+        this.output.write(text)
         this.output.flush()
       },
       onProblem: (text) => {

@@ -34,6 +34,7 @@ export function printable(text: string): string {
 
 /** Like `printable`, but keeps tabs. */
 export function printableLine(text: string): string {
+  if (PLAIN_LINE.test(text)) return text
   return text.replace(UNSAFE, (char) => (char === '\t' ? char : printable(char)))
 }
 
@@ -53,6 +54,9 @@ export function shortened(text: string, width: number): string {
  */
 const UNSAFE =
   /[\u0000-\u001f\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff\ufff9-\ufffb]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g
+
+/** Nearly every line is plain, and this test is much faster than a search for UNSAFE, even more so in steps of eight. */
+const PLAIN_LINE = new RegExp(`^\t*(?:${'[ -~]'.repeat(8)})*[ -~]{0,7}$`)
 
 export const SEVERITY_COLORS: Readonly<Record<Severity, 'red' | 'yellow' | 'cyan'>> = {
   error: 'red',

@@ -16,12 +16,25 @@ export interface ServerLineJson {
 /** Captures the time and the level in ZooKeeper's default layout, which also has the id, the thread and the class. */
 const DEFAULT_LAYOUT = /^([\d-]{10} [\d:,]{12}) \[myid:\w*\] - (\w+) +\[.{1,300}?@\d+\] - /
 
+export function serverLinesText(lines: readonly ServerLine[], style: Style, width?: number): string {
+  // One join of all parts is much faster than a concatenation for each line.
+  const parts: string[] = []
+  let member: number | undefined
+  let prefix = ''
+  for (const line of lines) {
+    if (line.member !== member) prefix = `${style.color.dim(`server.${line.member}`)} `
+    member = line.member
+    parts.push(prefix, lineText(line, style, width), '\n')
+  }
+  return parts.join('')
+}
+
 /** A notice that is wider than `width` loses its thread and class. A problem keeps them. */
-export function serverLineText({ member, level, text }: ServerLine, { color }: Style, width?: number): string {
+function lineText({ member, level, text }: ServerLine, { color }: Style, width: number | undefined): string {
   const isProblem = level === 'warning' || level === 'error'
   const isShortened = !isProblem && width !== undefined && `server.${member} `.length + text.length > width
   const line = printableLine(isShortened ? text.replace(DEFAULT_LAYOUT, '$1 $2 ') : text)
-  return `${color.dim(`server.${member}`)} ${isProblem ? color[SEVERITY_COLORS[level]](line) : line}\n`
+  return isProblem ? color[SEVERITY_COLORS[level]](line) : line
 }
 
 export function serverLineJson({ member, timeMs, level, source, text }: ServerLine): string {

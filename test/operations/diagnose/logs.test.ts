@@ -11,7 +11,7 @@ import { firstCopies, mergeByTime } from '../../../src/operations/diagnose/logs/
 import { withoutProbes } from '../../../src/operations/diagnose/logs/probes.ts'
 import { DeniedSource, LineBuffer } from '../../../src/operations/diagnose/logs/source.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
-import { serverLineText } from '../../../src/render/ensemble/logs.ts'
+import { serverLinesText } from '../../../src/render/ensemble/logs.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const record = (n, level = 'INFO', message = `line ${n}`) =>
@@ -41,7 +41,7 @@ test('a stack trace has the time and level of its record, in the zone of the ser
 
 test('secrets are redacted, control characters stay text, and the log of another program is dropped', () => {
   const [line] = parser()(record(1, 'INFO', '\x1b]0;title\x07\tcaf\xc3\xa9 hunter22 keyStore.password=abc'))
-  expect(serverLineText(line, createStyle({ color: false, unicode: true }))).toContain(
+  expect(serverLinesText([line], createStyle({ color: false, unicode: true }))).toContain(
     '\\x1b]0;title\\x07\tcafé [redacted] keyStore.password=[redacted]\n',
   )
   expect(parser(false)('2026-01-01 10:00:00,000 INFO payment accepted\n')).toEqual([])
@@ -74,9 +74,9 @@ test('only the notices of status queries and of own sessions are probes', () => 
 test('a notice that would wrap loses its thread and class, and a warning keeps them', () => {
   const style = createStyle({ color: false, unicode: true })
   const [notice, warning] = parser()(record(1) + record(2, 'WARN'))
-  expect(serverLineText(notice, style, 60)).toBe('server.1 2026-01-01 10:00:00,001 INFO line 1\n')
-  expect(serverLineText(notice, style)).toBe(`server.1 ${record(1)}`)
-  expect(serverLineText(warning, style, 60)).toBe(`server.1 ${record(2, 'WARN')}`)
+  expect(serverLinesText([notice], style, 60)).toBe('server.1 2026-01-01 10:00:00,001 INFO line 1\n')
+  expect(serverLinesText([notice], style)).toBe(`server.1 ${record(1)}`)
+  expect(serverLinesText([warning], style, 60)).toBe(`server.1 ${record(2, 'WARN')}`)
 })
 
 test.each([
@@ -161,6 +161,16 @@ describe('real files', { tags: ['slow'] }, () => {
     appendFileSync(file, records(10, 20))
     expect(await read()).toBe(records(1, 20))
     expect(await read()).toBe('')
+  })
+
+  test.each([65_536, 200_001])('a file of %i bytes is read up to its listed size, and then continued', async (size) => {
+    const { file, list } = logIn(scratchDirectory())
+    const content = `${records(0, 3000).slice(0, size - 1)}\n`
+    writeFileSync(file, content)
+    const [source] = await list()
+    appendFileSync(file, record(1))
+    expect((await all(source.read({}))).join('')).toBe(content)
+    expect((await all((await list())[0].read())).join('')).toBe(record(1))
   })
 
   test('rotations are read in the order of their records, whenever they were written', async () => {

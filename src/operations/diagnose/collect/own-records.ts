@@ -55,7 +55,8 @@ export function ownRecords(log: string, serverPrograms: Set<string> = new Set())
   // The messages of systemd about the server's unit are kept too.
   const isKept = (line: string, i: number): boolean =>
     serverPrograms.has(programOfLine[i]!) || (SUPERVISOR.test(programOfLine[i]!) && SERVER_UNIT.test(line))
-  return lines.filter(isKept).join('\n')
+  const keptLines = lines.filter(isKept)
+  return keptLines.length === lines.length ? log : keptLines.join('\n')
 }
 
 /** The journal of a unit has the messages of systemd even if the server itself logs nothing. */

@@ -1,7 +1,8 @@
 /* Removes secrets and znode data from the collected diagnostics. Line numbers are preserved. */
 
 import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
-import { SECRET_PARAMETER, SECRET_WORD, SUSPECT_NAME } from '../../../support/secrets.ts'
+import { PatternSearch } from '../../../support/pattern-search.ts'
+import { SECRET_PARAMETER, SECRET_STEM, SECRET_WORD, SUSPECT_NAME } from '../../../support/secrets.ts'
 import { MIN_KNOWN_LENGTH } from './known-secrets.ts'
 
 /** A value in escaped quotes (as inside a JSON string), in double quotes or in single quotes. */
@@ -47,28 +48,42 @@ const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[]
   // A row of a Netty hex dump.
   [/(\|[0-9a-f]{8}\|)(?: [0-9a-f]{2})+ *\|.{0,16}\|/g, `$1 ${REDACTED}`],
 ]
-/** Most lines match none of the patterns above, and this test is much faster. */
-const SUSPECT = new RegExp(
-  String.raw`${SECRET_WORD}|-[DX]|agent|curl |sig(?:nature)?=|user_|://|auth|\w=(?![\w=])|[+/]=|expected \[|#[0-9a-f]|request buffer|0x[0-9a-f]{17}|data ?[=:] ?\[|TLS record|\|[0-9a-f]{8}\|`,
-  'i',
-)
+/** Most lines match none of the patterns above, and a search for this one is much faster. It matches no line feed. */
+export const SUSPECT = String.raw`${SECRET_STEM}|-[DX]|agent|curl |sig(?:nature)?=|user_|://|auth|\w=(?![\w=])|[+/]=|expected \[|#[0-9a-f]|request buffer|0x[0-9a-f]{17}|data ?[=:] ?\[|TLS record|\|[0-9a-f]{8}\|`
+const suspects = new PatternSearch(SUSPECT)
 
 /** `secrets` holds the strings returned by `knownSecrets`. */
 export function redactLog(text: string, secrets: readonly string[]): string {
+  return logRedactor(secrets)(text)
+}
+
+/** Like `redactLog`, for many texts. */
+export function logRedactor(secrets: readonly string[]): (text: string) => string {
   const secretPatterns = secrets
     .filter((value) => value.length >= MIN_KNOWN_LENGTH)
     .sort((a, b) => b.length - a.length)
     .map((value) => value.replace(/\W/g, '\\$&'))
-  const redactedText = text
-    .split('\n')
-    .map((line) => (SUSPECT.test(line) ? redactLine(line) : line))
-    .join('\n')
+  if (secretPatterns.length === 0) return redactSuspectLines
   // A password such as "zookeeper" is not redacted inside class names and paths.
   const literals = new RegExp(String.raw`(?<![\w./-])(?:${secretPatterns.join('|')})(?![\w/-]|\.\w)`, 'g')
-  return secretPatterns.length === 0 ? redactedText : redactedText.replace(literals, REDACTED)
+  return (text) => redactSuspectLines(text).replace(literals, REDACTED)
 }
 
-function redactLine(line: string): string {
+function redactSuspectLines(text: string): string {
+  let result = ''
+  let end = 0
+  suspects.scan(text, (at) => {
+    const lineStart = text.lastIndexOf('\n', at) + 1
+    const lineFeed = text.indexOf('\n', at)
+    result += text.slice(end, lineStart)
+    end = lineFeed === -1 ? text.length : lineFeed
+    result += redactLine(text.slice(lineStart, end))
+    return end
+  })
+  return result + text.slice(end)
+}
+
+export function redactLine(line: string): string {
   // A value in double quotes keeps them, so that a JSON record stays valid.
   const withoutAssignments = line.replace(line.startsWith('{') ? IN_JSON : IN_TEXT, (match, key: string) =>
     match[key.length] === '"' ? `${key}"${REDACTED}"` : `${key}${REDACTED}`,
@@ -78,7 +93,11 @@ function redactLine(line: string): string {
 
 /** Redacts the secrets that can be recognized by pattern. */
 export function redactPatterns(line: string): string {
-  return REPLACEMENTS.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), line)
+  // A replacement with "$1" is slow even without a match, so the pattern is searched first.
+  return REPLACEMENTS.reduce(
+    (text, [pattern, replacement]) => (text.search(pattern) === -1 ? text : text.replace(pattern, replacement)),
+    line,
+  )
 }
 
 export function redactFlag(flag: string): string {

@@ -7,7 +7,7 @@ import { isContinuation, startsRecord } from '../../../serverlog/record-boundary
 import { ZkopsError } from '../../../support/errors.ts'
 import type { TimeZone } from '../../../support/time-zone.ts'
 import { ownRecords } from '../collect/own-records.ts'
-import { redactLog } from '../collect/redact.ts'
+import { logRedactor } from '../collect/redact.ts'
 import type { LogSource } from './source.ts'
 
 export const LEVELS = ['debug', 'info', 'warning', 'error'] as const
@@ -60,11 +60,18 @@ function timeConverter(zone: TimeZone): (line: LogLine) => number {
   }
 }
 
+/** Most logs are ASCII without carriage returns, which is far quicker to test than to convert. */
+function decodedLines(bytes: string): string[] {
+  const text = Buffer.byteLength(bytes) === bytes.length ? bytes : utf8(bytes)
+  return (text.includes('\r') ? text.replace(/\r$/gm, '') : text).split('\n')
+}
+
 /** Returns a function that redacts and parses the consecutive parts of a log. */
 export function lineParser(source: LogSource, { member, zone, secrets }: LineContext): (text: string) => ServerLine[] {
   const year = new Date().getUTCFullYear()
   const yearOf = (): number => year
   const timeOf = timeConverter(zone)
+  const redact = logRedactor(secrets)
   const ownPrograms = new Set<string>()
   let previousLine: LogLine | undefined
   // The time and the level of the current record, which can continue in the next part.
@@ -83,10 +90,7 @@ export function lineParser(source: LogSource, { member, zone, secrets }: LineCon
     // A source that was only guessed, such as the syslog, may also have the records of other programs.
     const serverText = source.isCertain ? withoutLastLineFeed : ownRecords(withoutLastLineFeed, ownPrograms)
     if (serverText === '') return []
-    const lines = utf8(redactLog(serverText, secrets))
-      .replace(/\r$/gm, '')
-      .split('\n')
-      .map((raw) => parseLine(raw, yearOf))
+    const lines = decodedLines(redact(serverText)).map((raw) => parseLine(raw, yearOf))
     // The lines before the first timestamp of the log get that timestamp.
     const firstDatedLine = timeMs === undefined ? lines.find(({ clock }) => !Number.isNaN(clock)) : undefined
     if (firstDatedLine !== undefined) timeMs = timeOf(firstDatedLine)

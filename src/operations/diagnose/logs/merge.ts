@@ -16,7 +16,7 @@ export async function* mergeByTime(logs: readonly Batches[]): AsyncGenerator<rea
     const hasLines = await Promise.all(cursors.map(refill))
     const activeCursors = cursors.filter((_, i) => hasLines[i])
     let current = activeCursors[0]
-    while (current !== undefined) {
+    while (current !== undefined && activeCursors.length > 1) {
       // Takes the earliest line of all logs until one log has none left in memory. That log must be refilled before
       // the merge continues, because its next line may be the earliest.
       const batch: ServerLine[] = []
@@ -31,9 +31,16 @@ export async function* mergeByTime(logs: readonly Batches[]): AsyncGenerator<rea
       activeCursors.splice(activeCursors.indexOf(current), 1)
       current = activeCursors[0]
     }
+    if (current !== undefined) yield* remainingLines(current)
   } finally {
     await Promise.allSettled(cursors.map(({ batches }) => batches.return?.()))
   }
+}
+
+/** The last log has nothing to be merged with. */
+async function* remainingLines(cursor: Cursor): Batches {
+  yield cursor.lines.slice(cursor.at)
+  while (await refill(cursor)) yield cursor.lines
 }
 
 /** Returns false at the end of the log. */

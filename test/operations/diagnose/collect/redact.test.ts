@@ -1,7 +1,10 @@
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { knownSecrets } from '../../../../src/operations/diagnose/collect/known-secrets.ts'
-import { redactFlag, redactLog } from '../../../../src/operations/diagnose/collect/redact.ts'
+import { redactFlag, redactLine, redactLog, SUSPECT } from '../../../../src/operations/diagnose/collect/redact.ts'
 import { redactProperties } from '../../../../src/operations/diagnose/collect/redact-properties.ts'
+import { PatternSearch } from '../../../../src/support/pattern-search.ts'
+import { SECRET_WORD } from '../../../../src/support/secrets.ts'
 import { diagnoseFiles, recording } from '../../../helpers/fixtures/server-logs.ts'
 
 const HASH = 'D/InIHSb7yEEbrWz8b9l71RjZJU='
@@ -137,6 +140,38 @@ test('generated passwords survive in no setting, flag or logged setting', () => 
     ]
     expect(outputs.join('\n'), password).not.toContain('QQ')
   }
+})
+
+test('the search for suspect lines finds and redacts what a test of each line does', () => {
+  const search = new PatternSearch(SUSPECT)
+  const plainSource = `${SECRET_WORD}|${SUSPECT}`
+  const plainSuspect = new RegExp(plainSource, 'i')
+  const everyStart = new RegExp(`(?=${SUSPECT})`, 'gi')
+  // The generator supports no lookarounds.
+  const word = fc.stringMatching(new RegExp(`^(?:${plainSource.replace(/\(\?<?!\[.+?\]\)/g, '')})$`))
+  const piece = fc.oneof(
+    word,
+    word.map((text) => text.toUpperCase()),
+    word.map((text) => text.slice(0, -1)),
+    // The last three have a letter or "=" in their low bits.
+    fc.constantFrom('\n', '\r\n', ' ', '=sesame', ': sesame', 'a', '=', '{', '\0', '\xe1', '\xbd', '\u0161'),
+  )
+  const expectPlainResult = (text: string): void => {
+    const starts: number[] = []
+    search.scan(text, (at) => {
+      starts.push(at)
+      return at + 1
+    })
+    expect(starts).toEqual([...text.matchAll(everyStart)].map(({ index }) => index))
+    const plainLines = text.split('\n').map((line) => (plainSuspect.test(line) ? redactLine(line) : line))
+    expect(redactLog(text, [])).toBe(plainLines.join('\n'))
+  }
+  fc.assert(
+    fc.property(fc.array(piece, { maxLength: 30, size: 'max' }), (pieces) => expectPlainResult(pieces.join(''))),
+    { seed: 1 },
+  )
+  // The search reads 64 KiB at a time.
+  for (let before = 0; before <= 4; before++) expectPlainResult(`${'.'.repeat(65_535 - before)}\npwd=sesame\n-Da=b`)
 })
 
 test.each(['digest-mismatch', 'plaintext-client', 'quorum-sasl', 'untrusted-peer'])(
