@@ -5,8 +5,9 @@
  */
 
 const PREFIX_LENGTH = 3
-/** A prefix is a little-endian integer with seven bits of each byte. */
-const PREFIX_MASK = 0x7f7f7f
+/** A prefix is a little-endian integer with seven bits of two bytes, and five of the third to keep the table small. */
+const PREFIX_MASK = 0x1f7f7f
+const THIRD_CHAR_HIGH_BITS = [0x00, 0x20, 0x40, 0x60]
 const WINDOW_CHARS = 1 << 16
 /** The inner loop reads beyond the end of the window. */
 const MARGIN_BYTES = 8
@@ -24,7 +25,7 @@ export class PatternSearch {
   readonly #pattern: RegExp
   /** Also matches a text that ends in the middle of a match. */
   readonly #partialPattern: RegExp
-  /** Indexed by prefix. Only the pages that are written take memory. */
+  /** Indexed by prefix. */
   readonly #verdicts = new Uint8Array(PREFIX_MASK + 1)
   readonly #window = Buffer.alloc(WINDOW_CHARS + MARGIN_BYTES)
   readonly #view = new DataView(this.#window.buffer)
@@ -60,9 +61,10 @@ export class PatternSearch {
   #mayStartMatch(at: number): boolean {
     const prefix = this.#view.getInt32(at, true) & PREFIX_MASK
     if (this.#verdicts[prefix] === UNTESTED) {
-      // This decoding drops the high bit too.
-      const text = this.#window.toString('ascii', at, at + PREFIX_LENGTH)
-      this.#verdicts[prefix] = this.#partialPattern.test(text) ? MAY_START_MATCH : STARTS_NO_MATCH
+      const mayStart = THIRD_CHAR_HIGH_BITS.some((bits) =>
+        this.#partialPattern.test(String.fromCharCode(prefix & 0xff, (prefix >> 8) & 0xff, (prefix >> 16) | bits)),
+      )
+      this.#verdicts[prefix] = mayStart ? MAY_START_MATCH : STARTS_NO_MATCH
     }
     return this.#verdicts[prefix] === MAY_START_MATCH
   }
@@ -73,7 +75,7 @@ export class PatternSearch {
  * branch. The constants are local, because the bundle turns those of a module into variables.
  */
 function skipNonMatches(view: DataView, verdicts: Uint8Array, start: number, end: number): number {
-  const mask = 0x7f7f7f satisfies typeof PREFIX_MASK
+  const mask = 0x1f7f7f satisfies typeof PREFIX_MASK
   const skipped = 1 satisfies typeof STARTS_NO_MATCH
   let at = start
   for (; at + 4 <= end; at += 4) {

@@ -50,7 +50,8 @@ const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[]
 ]
 /** Most lines match none of the patterns above, and a search for this one is much faster. It matches no line feed. */
 export const SUSPECT = String.raw`${SECRET_STEM}|-[DX]|agent|curl |sig(?:nature)?=|user_|://|auth|\w=(?![\w=])|[+/]=|expected \[|#[0-9a-f]|request buffer|0x[0-9a-f]{17}|data ?[=:] ?\[|TLS record|\|[0-9a-f]{8}\|`
-const suspects = new PatternSearch(SUSPECT)
+/** Created on first use, because its table takes 2 MiB. */
+let suspects: PatternSearch | undefined
 
 /** `secrets` holds the strings returned by `knownSecrets`. */
 export function redactLog(text: string, secrets: readonly string[]): string {
@@ -72,6 +73,7 @@ export function logRedactor(secrets: readonly string[]): (text: string) => strin
 function redactSuspectLines(text: string): string {
   let result = ''
   let end = 0
+  suspects ??= new PatternSearch(SUSPECT)
   suspects.scan(text, (at) => {
     const lineStart = text.lastIndexOf('\n', at) + 1
     const lineFeed = text.indexOf('\n', at)
