@@ -164,7 +164,7 @@ async function tryEntry(
   text: string,
   file: string,
   name: string,
-  { live, inventory }: InitOptions,
+  { live, inventory, ensemble }: InitOptions,
   signal: AbortSignal,
 ): Promise<readonly JobReadiness[]> {
   const { ensembles } = normalizeInventory((readYaml(text) as YamlText).value, schema) as {
@@ -175,7 +175,7 @@ async function tryEntry(
   const hasOtherEnsembles = Object.keys(ensembles).length > 1
   const remedies = {
     access: `zkops init ${quoted(address)} --sudo${targetFlags({ inventory, ensemble: name })}`,
-    enable: `zkops reconfig enable${targetFlags({ inventory, ensemble: hasOtherEnsembles ? name : undefined })}`,
+    enable: `zkops reconfig enable${targetFlags({ inventory, ensemble: hasOtherEnsembles ? name : ensemble })}`,
   }
   const { tryJobs } = await import('./readiness.ts')
   return tryJobs(target, live!.timeoutMs, remedies, signal)
