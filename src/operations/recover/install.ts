@@ -64,12 +64,17 @@ export async function planInstalledRecovery(
   return { change: deployed, next: deployed.refused === null ? [CLIENT_STEP] : [] }
 }
 
-/** If the request names no survivor and only one member can be examined, that is the survivor. */
+/** If the request names no survivor and only one member can be examined, that is the survivor. Throws `usage`. */
 async function withOnlySurvivor(request: RecoverRequest, install: InstallOptions): Promise<RecoverRequest> {
   const namesSurvivor = request.members !== undefined || request.directories.length > 0 || request.config !== undefined
   if (namesSurvivor) return request
   const { reachedSites } = await openSites(serverWork(install.live.target, install))
   const ids = reachedSites.filter(holdsData).map(idOfSite)
+  if (ids.length > 1) {
+    throw new ZkopsError('usage', `cannot choose the survivors: servers ${ids.join(', ')} have data`, {
+      hint: `List the survivors, as in --member ${ids.join(',')}.`,
+    })
+  }
   return ids.length === 1 ? { ...request, members: { target: asLazy(install.live), ids } } : request
 }
 
