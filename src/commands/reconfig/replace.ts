@@ -13,13 +13,13 @@ export default class ReconfigReplace extends OnlineChangeCommand {
   static override examples = [
     example(
       'Preview replacing a member with a server that already runs.',
-      "3 --with 'server.4=zk4:2888:3888;2181' --auth-user super --dry-run",
+      "2 --with 'server.4=zk4:2888:3888;2181' --auth-user super --dry-run",
     ),
     example(
       'Preview installing the new server too, through ssh.',
-      '3 --with server.4=zk4 --install -c ssh://zk1 --sudo --auth-user super --dry-run',
+      '2 --with server.4=zk4 --install -c ssh://zk1 --sudo --auth-user super --dry-run',
     ),
-    example('Save the plan for an ensemble of zkops.yaml.', '3 --with 4 --ensemble prod -o plan.json'),
+    example('Save the plan for an ensemble of zkops.yaml.', '2 --with 4 --ensemble prod -o plan.json'),
   ]
   static override related = ['reconfig enable', 'config joiner', 'reconfig add', 'reconfig remove']
   static override completion = { id: 'server' } as const

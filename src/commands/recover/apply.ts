@@ -11,14 +11,14 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 export default class RecoverApply extends ChangeCommand {
   static override summary = 'Recover from permanent quorum loss by creating new members.'
   static override description =
-    'Write a directory for each new member, with the tree that "zkops recover plan" reports, a survivor\'s settings and the new membership. The epoch is raised so that a lost member that returns cannot win an election or keep its extra transactions.\n\nWith --install, the survivors at the address or in --member are stopped, all members are installed, started and verified, and any zkops.yaml is updated. Otherwise the survivors must be stopped and are only read, and each directory has an install.sh.\n\nWARNING: transactions that only the lost members had are lost. Fence the lost members first: zkops cannot do that.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
+    'Write a directory for each new member, with the tree that "zkops recover plan" reports, a survivor\'s settings and the new membership. The epoch is raised so that a lost member that returns cannot win an election or keep its extra transactions.\n\nWith --install, the survivors in --member (default: the only member with data) are stopped, all members are installed, started and verified, and any zkops.yaml is updated. Otherwise the survivors must be stopped and are only read, and each directory has an install.sh.\n\nWARNING: transactions that only the lost members had are lost. Fence the lost members first: zkops cannot do that.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
   static override examples = [
     example(
       'Preview the files of three new members, from the survivor on this host.',
       '--server 11=zk11 12=zk12 13=zk13 --output recovered --dry-run',
     ),
     example(
-      'Preview installing them, from a survivor at an address.',
+      'Preview installing them, from the only survivor, through ssh.',
       '--server 11=zk11 12=zk12 13=zk13 --install -c ssh://zk1 --sudo --dry-run',
     ),
     example(

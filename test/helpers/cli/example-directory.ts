@@ -81,6 +81,7 @@ export function resetExampleDirectory(root: string): void {
     'joiner',
     'joiners',
     'recovered',
+    'earlier.jsonl',
   ]
   for (const name of [...outputs, 'broken', 'unseeded']) rmSync(join(root, name), { recursive: true, force: true })
   rmSync(join(root, 'backups'), { recursive: true, force: true })

@@ -23,6 +23,9 @@ export interface Example {
   readonly target: ExampleTarget
 }
 
+/** This example never ends, so the test presses Ctrl-C. */
+export const ENDLESS = 'zkops ensemble top'
+
 const ADDRESS = / (-c |--connect |ssh:\/\/)/
 /** The inputs that `createExampleDirectory` provides, and the profile of an ensemble that does not exist yet. */
 const FILES =
