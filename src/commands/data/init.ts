@@ -15,6 +15,7 @@ export default class DataInit extends ChangeCommand {
   static override examples = [
     example('Preview preparing the server of this host, whose disk was replaced.', '--myid 1 --dry-run'),
     example('Preview the same through ssh.', '-c ssh://zk1 --sudo --dry-run'),
+    example('Preview a directory for a member that joins.', 'new-member --myid 4 --dry-run'),
     example(
       'Preview a member of a new ensemble, with a separate log directory.',
       'new-member --log-dir new-logs --myid 1 --role first --dry-run',
