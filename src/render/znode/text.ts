@@ -3,6 +3,7 @@
  */
 
 import { hex64 } from '../../support/bigint.ts'
+import { DAY_MS } from '../../support/duration.ts'
 import type { Listing, TreeBranch } from '../../znodes/listing.ts'
 import type { TreeSource, Znode } from '../../znodes/source.ts'
 import { countOf, countText, sizeText } from '../common/amounts.ts'
@@ -15,6 +16,7 @@ import { znodeJson } from './json.ts'
 
 const HEAD = ['TYPE', 'BYTES', 'CHILDREN', 'VERSION', 'MODIFIED (UTC)', 'NAME'] as const
 const RIGHT_ALIGNED_COLUMNS = [1, 2, 3]
+const YEAR_10000_MS = Date.UTC(10_000, 0)
 
 export const nameLine = (name: string): string => `${printable(name)}\n`
 
@@ -45,9 +47,25 @@ function relativeName(parent: string, { path }: Znode): string {
 
 /** Returns the cells that precede the name. */
 function statCells({ type, dataBytes, children, stat }: Znode): string[] {
-  const time = (timeText(stat.mtime) ?? '-').replace('T', ' ').slice(0, 'YYYY-MM-DD hh:mm:ss'.length)
+  const time = secondText(stat.mtime)
   return [type, dataBytes === null ? 'null' : String(dataBytes), String(children), String(stat.version), time]
 }
+
+/** Formatting a date takes longer than the rest of a row, so the last one is kept. */
+let lastDate = { day: Number.NaN, text: '' }
+
+/** Formats a time as YYYY-MM-DD hh:mm:ss. */
+function secondText(time: bigint): string {
+  const timeMs = Number(time)
+  const hasUsualYear = timeMs > 0 && timeMs < YEAR_10000_MS
+  if (!hasUsualYear) return (timeText(time) ?? '-').replace('T', ' ').slice(0, 'YYYY-MM-DD hh:mm:ss'.length)
+  const day = Math.floor(timeMs / DAY_MS)
+  if (day !== lastDate.day) lastDate = { day, text: timeText(time)!.slice(0, 'YYYY-MM-DD'.length) }
+  const seconds = (timeMs % DAY_MS) / 1000
+  return `${lastDate.text} ${twoDigits(seconds / 3600)}:${twoDigits((seconds / 60) % 60)}:${twoDigits(seconds % 60)}`
+}
+
+const twoDigits = (value: number): string => `${value < 10 ? '0' : ''}${Math.floor(value)}`
 
 /** Returns a function that formats each match as one line. */
 export function foundLine(
