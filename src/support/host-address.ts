@@ -1,20 +1,24 @@
 /* The addresses of --connect that name a server's host, container or pod instead of its client port. */
 import { attempt, ZkopsError } from './errors.ts'
 
-/** `config` selects one of several servers on a host. */
-export type HostAddress =
-  | { readonly scheme: 'local'; readonly config?: string | undefined }
-  | SshAddress
-  | ContainerAddress
-  | PodAddress
+export type HostAddress = LocalAddress | SshAddress | ContainerAddress | PodAddress
 
-export interface SshAddress {
+/** The path of an address selects one of several servers on a host, by its zoo.cfg or else by its client port. */
+export interface ServerSelector {
+  readonly config?: string | undefined
+  readonly clientPort?: number | undefined
+}
+
+interface LocalAddress extends ServerSelector {
+  readonly scheme: 'local'
+}
+
+export interface SshAddress extends ServerSelector {
   readonly scheme: 'ssh'
   readonly user?: string | undefined
   /** An IPv6 address has no brackets. */
   readonly host: string
   readonly port?: number | undefined
-  readonly config?: string | undefined
 }
 
 export interface ContainerAddress {
@@ -40,16 +44,19 @@ const MAX_LENGTH = 4096
 export const MAX_PORT = 65_535
 /** No part may begin with a dash, because each becomes an argument of a program. */
 const NAME = String.raw`\w[\w.-]*`
-/** Matches nothing, a trailing slash, or the absolute path of a zoo.cfg without control characters. */
-const OPTIONAL_CONFIG_PATH = String.raw`(?:/|(?<config>/[^\x00-\x1f]+))?`
+/**
+ * Matches nothing, a trailing slash, a client port, or the absolute path of a zoo.cfg without control characters. The
+ * port is no parameter after `?`, because a shell would need quotes for that.
+ */
+const OPTIONAL_SERVER = String.raw`(?:/|/clientPort=(?<clientPort>\d+)|(?!/clientPort=)(?<config>/[^\x00-\x1f]+))?`
 const SSH_HOST = String.raw`(?:(?<host>${NAME})|\[(?<ipv6>[\da-fA-F:.]+)\])`
 
 /** For each scheme: its syntax as errors show it, and the pattern of what follows `://`. */
 const FORMS = {
-  local: ['local://[/ZOO.CFG]', OPTIONAL_CONFIG_PATH],
+  local: ['local://[/ZOO.CFG|/clientPort=PORT]', OPTIONAL_SERVER],
   ssh: [
-    'ssh://[USER@]HOST[:PORT]',
-    String.raw`(?:(?<user>\w[\w.@-]*)@)?${SSH_HOST}(?::(?<port>\d+))?${OPTIONAL_CONFIG_PATH}`,
+    'ssh://[USER@]HOST[:PORT][/ZOO.CFG|/clientPort=PORT]',
+    String.raw`(?:(?<user>\w[\w.@-]*)@)?${SSH_HOST}(?::(?<port>\d+))?${OPTIONAL_SERVER}`,
   ],
   docker: ['docker://NAME[?context=NAME]', `(?<name>${NAME})/?`],
   podman: ['podman://NAME', `(?<name>${NAME})/?`],
@@ -93,10 +100,19 @@ function queryText({ context, container }: Query): string {
   return pairs.length === 0 ? '' : `?${pairs.join('&')}`
 }
 
-export function withoutQuery(address: HostAddress): HostAddress {
-  const { context, container, ...rest } = address as HostAddress & Query
+/** The address of the host, container or pod alone, without a selector or parameters. */
+export function bareAddress(address: HostAddress): HostAddress {
+  const { context, container, config, clientPort, ...rest } = address as HostAddress & Query & ServerSelector
   return rest
 }
+
+export const serverSelectorOf = (address: HostAddress): ServerSelector =>
+  address.scheme === 'local' || address.scheme === 'ssh'
+    ? { config: address.config, clientPort: address.clientPort }
+    : {}
+
+const selectorText = ({ config, clientPort }: ServerSelector): string =>
+  config ?? (clientPort === undefined ? '' : `/clientPort=${clientPort}`)
 
 /** Matches `USER:PASSWORD@`, but not `HOST:PORT/` followed by a path that contains `@`. */
 const USER_WITH_PASSWORD = /^[^/@[]*:(?!\d+\/).*@/s
@@ -122,8 +138,8 @@ export function parseHostAddress(input: string): HostAddress {
 
   const parts = new RegExp(`^${pattern}$`).exec(location)?.groups
   const query = queryPart === undefined ? {} : parseQuery(queryPart, parameters!)
-  const port = parts?.port === undefined ? undefined : Number(parts.port)
-  const isPortOutOfRange = port !== undefined && (port === 0 || port > MAX_PORT)
+  const [port, clientPort] = [parts?.port, parts?.clientPort].map((digits) => (digits ? Number(digits) : undefined))
+  const isPortOutOfRange = [port, clientPort].some((value) => value !== undefined && (value === 0 || value > MAX_PORT))
   if (parts === undefined || query === undefined || isPortOutOfRange) {
     throw new ZkopsError('usage', `invalid address "${input}": expected ${syntax}`, {
       hint: 'Name one member. zkops finds the others.',
@@ -132,20 +148,20 @@ export function parseHostAddress(input: string): HostAddress {
 
   // The pattern of each scheme guarantees the groups that are asserted below.
   const { user, host, ipv6, config, name, namespace, pod } = parts
-  if (scheme === 'local') return { scheme, config }
-  if (scheme === 'ssh') return { scheme, user, host: (host ?? ipv6)!, port, config }
+  if (scheme === 'local') return { scheme, config, clientPort }
+  if (scheme === 'ssh') return { scheme, user, host: (host ?? ipv6)!, port, config, clientPort }
   return scheme === 'kubectl' ? { scheme, namespace, pod: pod!, ...query } : { scheme, name: name!, ...query }
 }
 
 export function hostAddressText(address: HostAddress): string {
   switch (address.scheme) {
     case 'local':
-      return THIS_HOST + (address.config ?? '')
+      return THIS_HOST + selectorText(address)
     case 'ssh': {
       const user = address.user === undefined ? '' : `${address.user}@`
       const host = address.host.includes(':') ? `[${address.host}]` : address.host
       const port = address.port === undefined ? '' : `:${address.port}`
-      return `ssh://${user}${host}${port}${address.config ?? ''}`
+      return `ssh://${user}${host}${port}${selectorText(address)}`
     }
     case 'kubectl':
       return `kubectl://${address.namespace === undefined ? '' : `${address.namespace}/`}${address.pod}${queryText(address)}`

@@ -2,9 +2,8 @@
 
 import { selectionOf } from '../config/inventory/build-target.ts'
 import { type LiveOptions, selectingFlags, type Target } from '../config/inventory/target.ts'
-import { hostKind } from '../config/topology.ts'
-import { hostAddressText, THIS_HOST } from '../support/host-address.ts'
-import { unbracketed } from '../support/host-port.ts'
+import { addressOfServer } from '../ensemble/all-hosts.ts'
+import { hostAddressText } from '../support/host-address.ts'
 import type { FoundBase } from './sources.ts'
 
 export interface Selection {
@@ -25,9 +24,5 @@ export function describeSelection({ base, isSandbox }: FoundBase, options: LiveO
   const selection = { source: source.kind, flags: selectingFlags(selectionOf(base, options)), servers }
   if (source.kind === 'inventory') return { ...selection, inventory: isSandbox ? undefined : source.file }
   if (source.kind === 'host') return { ...selection, address: hostAddressText(source.address), ownId: source.ownId }
-  return { ...selection, address: connect[0] && likelyAddress(connect[0].host) }
-}
-
-function likelyAddress(host: string): string {
-  return hostKind(host) === 'other' ? hostAddressText({ scheme: 'ssh', host: unbracketed(host) }) : THIS_HOST
+  return { ...selection, address: connect[0] && addressOfServer(connect[0].host, connect[0].port) }
 }

@@ -66,13 +66,20 @@ test('a quorum is not completed while another target would reach a stopped voter
 })
 
 test('the way to all hosts starts at this one, and keeps the credentials', () => {
-  const servers = ['zk1', 'zk2', 'zk3'].map((host, i) => ({ id: i + 1, host, exec: i === 1 ? 'sh -c' : null }))
+  const servers = ['zk1', 'zk2', 'zk3'].map((host, i) => ({
+    id: i + 1,
+    host,
+    ports: { client: 2182 },
+    exec: i === 1 ? 'sh -c' : null,
+  }))
   const source = { kind: 'host', address: { scheme: 'local' }, ownId: 2 }
   const target = { source, servers, given: { tlsCa: 'ca.pem' } }
   expect(flagsForAllHosts(target)).toBe(' --connect ssh://zk2 --tls-ca ca.pem --sudo')
   expect(flagsForAllHosts({ ...target, servers: servers.with(1, { ...servers[1], host: '0.0.0.0' }) })).toContain(
-    '//zk1 ',
+    '//zk1/clientPort=2182 ',
   )
+  const byPort = { ...source, address: { scheme: 'local', clientPort: 2182 } }
+  expect(flagsForAllHosts({ ...target, source: byPort })).toContain('//zk2/clientPort=2182 ')
   expect(flagsForAllHosts({ ...target, servers: [servers[1]] })).toBeUndefined()
   expect(flagsForAllHosts({ ...target, source: { kind: 'inventory' } })).toBeUndefined()
 })

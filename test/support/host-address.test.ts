@@ -9,6 +9,8 @@ test.each([
   ['ssh://ops@example.org@[2001:db8::1]', { scheme: 'ssh', user: 'ops@example.org', host: '2001:db8::1' }],
   ['ssh://zk1:22/etc/zk@2/zoo.cfg', { scheme: 'ssh', host: 'zk1', port: 22, config: '/etc/zk@2/zoo.cfg' }],
   ['local://', { scheme: 'local' }],
+  ['local:///clientPort=2182', { scheme: 'local', clientPort: 2182 }],
+  ['ssh://zk1:22/clientPort=2182', { scheme: 'ssh', host: 'zk1', port: 22, clientPort: 2182 }],
   ['podman://shop_zk_1', { scheme: 'podman', name: 'shop_zk_1' }],
   ['kubectl://pod/zk-0', { scheme: 'kubectl', pod: 'zk-0' }],
   ['kubectl://prod/zk-0', { scheme: 'kubectl', namespace: 'prod', pod: 'zk-0' }],
@@ -27,6 +29,7 @@ test.each([
     (rest) => `ssh://${rest}`,
   ),
   ...['docker://--privileged', 'docker://a b', 'kubectl://a/b/c', 'local://zoo.cfg'],
+  ...['', '0', '65536', 'a', '1/zoo.cfg'].map((port) => `ssh://zk1/clientPort=${port}`),
   ...['docker://zk?container=a', 'podman://zk?context=a'],
   ...[
     '',
@@ -54,7 +57,7 @@ test('a connect string is not an address', () => {
 
 test('whatever is accepted has only plain words, and survives a round trip', () => {
   const scheme = fc.constantFrom('ssh', 'docker', 'kubectl', 'local')
-  const rest = fc.string({ unit: fc.constantFrom(...'aab12-@:/.[] $\n'), maxLength: 8 })
+  const rest = fc.string({ unit: fc.constantFrom(...'aab12-@:/.[] $\n', '/clientPort='), maxLength: 8 })
   const property = fc.property(scheme, rest, (name, text) => {
     const address = attemptUnless(ZkopsError, () => parseHostAddress(`${name}://${text}`))
     if (address === undefined) return

@@ -58,7 +58,7 @@ function wayToHosts(invocation: Invocation): Way | undefined {
   const ownId = selection?.ownId
   const canActAlone = /^roll:(restart|config|upgrade)$/.test(command) && ownId !== undefined && !namesMember(argv)
   const alone = canActAlone ? asRoot(['--member', `${ownId}`], invocation) : undefined
-  // The host of a client port may run another server, as behind a forwarded port, so the user must see the plan first.
+  // The host of a client port may have another server with that port, as behind a tunnel, so the user must see the plan first.
   const isGuess = selection?.source !== 'host'
   const words = isGuess ? argv.filter((word) => !APPLYING_FLAGS.includes(word)) : argv
   return { line: lineThrough(widerAddress, { ...invocation, argv: words }), alone }

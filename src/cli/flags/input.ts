@@ -43,8 +43,9 @@ export const ADDRESS = {
     helpGroup: 'MEMBER',
     async parse(input) {
       if (isHostAddress(input)) return input
+      const { hostAddressHint } = await import('../../ensemble/all-hosts.ts')
       throw new ZkopsError('usage', "a client port gives no access to a member's files", {
-        hint: 'Pass ssh://HOST, docker://NAME, podman://NAME or kubectl://POD.',
+        hint: hostAddressHint(input),
       })
     },
   }),

@@ -5,7 +5,8 @@ import type { Executor } from '../../net/remote/command.ts'
 import { packagedScript, runScript, type ScriptResult } from '../../net/remote/script.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { candidatesIn, hasDoubtfulProcess } from './choose.ts'
+import type { ServerSelector } from '../../support/host-address.ts'
+import { candidatesIn, hasDoubtfulProcess, selectedIn } from './choose.ts'
 import { confirmPeer } from './confirm-peer.ts'
 import type { Reach, Search, Way } from './model.ts'
 import { type FoundServer, type HostReport, parseReport } from './report.ts'
@@ -79,12 +80,12 @@ async function askContainer(executor: Executor, name: string, search: Search): P
 }
 
 /** Asks the host that an address names. Throws `server.refused` if it cannot be reached. */
-export async function askNamed(way: Way, search: Search, config?: string): Promise<HostReport> {
+export async function askNamed(way: Way, search: Search, selector: ServerSelector = {}): Promise<HostReport> {
   const report = await listServers(
     way,
     search,
-    (runningReport) => candidatesIn(runningReport, config).length > 0 && !hasDoubtfulProcess(runningReport),
-    config,
+    (runningReport) => selectedIn(runningReport, selector).length > 0 && !hasDoubtfulProcess(runningReport),
+    selector.config,
   )
   if (!(report instanceof ZkopsError)) return report
   const hint = report.hint ?? way.hint

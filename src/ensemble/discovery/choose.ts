@@ -2,8 +2,15 @@
 
 import { posix } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
-import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
+import {
+  bareAddress,
+  type HostAddress,
+  hostAddressText,
+  type ServerSelector,
+  serverSelectorOf,
+} from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { withClientPort } from './client-port.ts'
 import { formOneEnsemble } from './confirm-peer.ts'
 import type { Sighted } from './member-id.ts'
 import { distinctServers, type FoundServer, type HostReport, outsideContainers } from './report.ts'
@@ -42,6 +49,11 @@ export function candidatesIn(report: HostReport, config?: string): readonly Foun
   const expectedServers = hostServers.filter((server) => shouldRun(server, report))
   const downServers = distinctServers([...runningServers, ...expectedServers]).filter(({ process }) => !process)
   return [...runningServers, ...downServers]
+}
+
+/** The candidates for an address. A server with another client port than the selected one is never among them. */
+export function selectedIn(report: HostReport, { config, clientPort }: ServerSelector): readonly FoundServer[] {
+  return candidatesIn(clientPort === undefined ? report : withClientPort(report, clientPort), config)
 }
 
 /** Whether the server has an enabled or failed unit, and has data that may be unreadable or unmounted. */
@@ -104,7 +116,7 @@ export interface Choice {
 /** Throws `usage` if the host has servers of several ensembles, or only those of containers. */
 export function chooseServer(report: HostReport, address: HostAddress): Choice {
   const config = configOf(address)
-  const candidates = candidatesIn(report, config)
+  const candidates = selectedIn(report, serverSelectorOf(address))
   if (candidates.length === 1) return { server: candidates[0] }
   if (candidates.length > 1) {
     const ambiguity = severalServers(candidates, address)
@@ -114,9 +126,11 @@ export function chooseServer(report: HostReport, address: HostAddress): Choice {
   }
 
   const containers = [...new Set(report.servers.flatMap(({ container }) => container ?? []))]
-  if (containers.length === 0 || config !== undefined) return { server: undefined }
+  const hasOwnServer = candidatesIn(report).length > 0
+  if (containers.length === 0 || config !== undefined || hasOwnServer) return { server: undefined }
   const flags = containers.map((container) => `--connect ${container}`).join(' or ')
-  const remote = address.scheme === 'ssh' ? ` For Docker, also set DOCKER_HOST=${hostAddressText(address)}.` : ''
+  const remote =
+    address.scheme === 'ssh' ? ` For Docker, also set DOCKER_HOST=${hostAddressText(bareAddress(address))}.` : ''
   throw new ZkopsError('usage', `ZooKeeper runs only in a container ${placeOf(address)}`, {
     hint: `Pass ${flags}.${remote}`,
   })

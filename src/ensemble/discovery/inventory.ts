@@ -5,7 +5,7 @@ import { requiredSchemesOf } from '../../config/inventory/host-credentials.ts'
 import { inventoryEnsemble, type RawEnsemble, type RawServer } from '../../config/inventory/inventory.ts'
 import { scopeFields } from '../../config/inventory/scope.ts'
 import { hostKind } from '../../config/topology.ts'
-import { type HostAddress, hostAddressText, withoutQuery } from '../../support/host-address.ts'
+import { bareAddress, type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import type { Discovery, FoundMember, Way } from './model.ts'
 import { outsiderError } from './outsider.ts'
 
@@ -69,7 +69,7 @@ export function baseOfDiscovery(discovery: Discovery, typedAddress: HostAddress,
   // `place` identifies the server in journals and health states. It omits the user and has the dataDir as its path, so
   // that it is the same for every user, whether or not the address named the zoo.cfg.
   const place = hostAddressText({
-    ...withoutQuery(typedAddress),
+    ...bareAddress(typedAddress),
     user: undefined,
     config: ownServer?.dataDir,
   } as HostAddress)

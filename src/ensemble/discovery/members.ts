@@ -5,9 +5,10 @@ import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { reportChosenTarget } from '../../support/chosen-target.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
+import { bareAddress, type HostAddress, hostAddressText, serverSelectorOf } from '../../support/host-address.ts'
 import { isPlainHost } from '../network/script.ts'
-import { type Choice, chooseServer, configOf, placeOf, unreadError } from './choose.ts'
+import { type Choice, chooseServer, placeOf, unreadError } from './choose.ts'
+import { unknownPortError } from './client-port.ts'
 import { memberIdOf } from './member-id.ts'
 import type { Confirmed, Discovery, FoundMember, Reach, Way } from './model.ts'
 import type { FoundServer, HostReport } from './report.ts'
@@ -19,9 +20,10 @@ export interface NamedServer extends Confirmed, Pick<Choice, 'ambiguity'> {
   readonly id: number | undefined
 }
 
-export function noServerError(address: HostAddress, { hidesProcesses }: HostReport): ZkopsError {
-  const config = configOf(address)
-  const hiddenNote = hidesProcesses ? ', which hides the processes of other users' : ''
+export function noServerError(address: HostAddress, report: HostReport): ZkopsError {
+  const { config, clientPort } = serverSelectorOf(address)
+  if (clientPort !== undefined) return unknownPortError(clientPort, placeOf(bareAddress(address)), report)
+  const hiddenNote = report.hidesProcesses ? ', which hides the processes of other users' : ''
   const hint =
     config === undefined
       ? 'Name a member as ssh://HOST, docker://NAME or kubectl://POD. For a server inside Solr, HBase or another program, pass its client port: --connect HOST:PORT.'

@@ -57,8 +57,8 @@ export interface Pinned<Address extends HostAddress = HostAddress> {
 export interface Outsider {
   readonly kind: 'copy' | 'unlisted'
   readonly why: string
-  /** The host of a member, if one is known. */
-  readonly memberHost: string | undefined
+  /** The address of a member, if one is known. */
+  readonly memberAddress: string | undefined
 }
 
 export interface Discovery {

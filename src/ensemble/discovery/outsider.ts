@@ -3,8 +3,6 @@
 import type { Target } from '../../config/inventory/target.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { hostAddressText } from '../../support/host-address.ts'
-import { unbracketed } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { warn } from '../../support/warn.ts'
 import type { Discovery, Outsider, Way } from './model.ts'
@@ -21,12 +19,10 @@ export function withStanding(discovery: Discovery, way: Way, standing: Standing)
   return standing.kind === 'unlisted' ? { ...discovery, outsider: standing } : discovery
 }
 
-export function outsiderError({ kind, why, memberHost }: Outsider): ZkopsError {
-  const address =
-    memberHost === undefined ? 'ssh://HOST' : hostAddressText({ scheme: 'ssh', host: unbracketed(memberHost) })
+export function outsiderError({ kind, why, memberAddress = 'ssh://HOST' }: Outsider): ZkopsError {
   const ownUse = kind === 'copy' ? ' To run this copy, give it a server list of its own.' : ''
   return new ZkopsError('refused.wrong-member', why, {
-    hint: `To work on that ensemble, name a member: --connect ${quoted(address)}.${ownUse}`,
+    hint: `To work on that ensemble, name a member: --connect ${quoted(memberAddress)}.${ownUse}`,
   })
 }
 

@@ -1,10 +1,10 @@
 /* Finds an ensemble from an ssh:// address. The peers are reached by their names, with the same user and port. */
 import { isIP } from 'node:net'
-import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
-import { hostAddressText, type SshAddress } from '../../support/host-address.ts'
+import { bareAddress, hostAddressText, type SshAddress } from '../../support/host-address.ts'
 import { unbracketed } from '../../support/host-port.ts'
+import { quoted } from '../../support/shell-words.ts'
 import { isPlainHost } from '../network/script.ts'
 import { askNamed, askPeer } from './ask.ts'
 import { placeOf } from './choose.ts'
@@ -17,6 +17,8 @@ import { type Holder, judgeStanding, type Listing, listOf } from './standing.ts'
 /** The errors of ssh, and of a jump host, for a name that does not resolve. */
 const UNRESOLVED = /Could not resolve hostname|Name or service not known|failure in name resolution/
 
+const SSH_PORT = 22
+
 function sshExec({ user, port }: SshAddress, host: string, sudo: boolean): string {
   const destination = user === undefined ? host : `${user}@${host}`
   return `ssh ${port === undefined ? '' : `-p ${port} `}${destination}${sudo ? ' sudo -n sh -c {command}' : ''}`
@@ -24,12 +26,12 @@ function sshExec({ user, port }: SshAddress, host: string, sudo: boolean): strin
 
 export async function discoverThroughSsh(address: SshAddress, search: Search): Promise<Discovery> {
   const wayTo = (host: string): Way => ({
-    name: hostAddressText({ ...address, host, config: undefined }),
+    name: hostAddressText(bareAddress({ ...address, host })),
     exec: sshExec(address, host, search.sudo),
     host,
   })
   const way = { ...wayTo(address.host), hint: loginHint(address, search.sudo) }
-  const named = namedServer(address, way, await askNamed(way, search, address.config))
+  const named = namedServer(address, way, await askNamed(way, search, address))
   const ownHost = listedHostOf(named)
 
   /** The name is tried first, because ~/.ssh/config may have an entry for it. */
@@ -70,10 +72,10 @@ function withHostEntry(why: string, host: string, resolved = 'ADDRESS'): string 
   return `${why.replace(/\.$/, '')}. The name ${host} does not resolve on this machine: ${remedy}`
 }
 
-function loginHint(address: SshAddress, sudo: boolean): string {
-  if (address.port === DEFAULT_PORTS.client) {
-    return 'The port in an ssh:// address is that of sshd. zkops finds the client port.'
-  }
+export function loginHint(address: SshAddress, sudo: boolean): string {
   const command = sshExec(address, address.host, false)
-  return `Name another member if that host is down, or check that this works without a prompt: ${command} ${sudo ? 'sudo -n ' : ''}true`
+  const check = `if that host is down, or check that this works without a prompt: ${command} ${sudo ? 'sudo -n ' : ''}true`
+  if (address.port === undefined || address.port === SSH_PORT) return `Name another member ${check}`
+  const byClientPort = quoted(hostAddressText({ ...address, port: undefined, clientPort: address.port }))
+  return `The port after the host is that of ssh. If ${address.port} is a client port, pass --connect ${byClientPort}\nOtherwise name another member ${check}`
 }

@@ -4,7 +4,10 @@
  */
 
 import { type Ensemble, normalizeHost } from '../../config/ensemble.ts'
+import { memberDefaults, serversOf } from '../../config/inventory/from-config.ts'
 import { hostKind } from '../../config/topology.ts'
+import { addressOfMember, addressOfServer } from '../all-hosts.ts'
+import { clientPortsOf } from './client-port.ts'
 import { firstLabel, type Sighted } from './member-id.ts'
 import type { Outsider } from './model.ts'
 import { addressesFor, type FoundServer } from './report.ts'
@@ -102,18 +105,19 @@ export async function judgeStanding(
 
   if (holder === 'other' || (isInDoubt && !canListen(claimant))) {
     const why = `the server ${place} is not a member: its myid is ${id}, but server.${id} is another host, ${listing!.host}`
-    return { kind: 'copy', why, memberHost: listing!.host }
+    return { kind: 'copy', why, memberAddress: addressOfServer(listing!.host, clientPortsOf(claimant)[0]) }
   }
   if (isUnlisted(claimant, peerLists)) {
     const why = `server ${id} ${place} is not a member: it was removed from the ensemble, or has not been added yet`
-    return { kind: 'unlisted', why, memberHost: peerHostOf(claimant) }
+    return { kind: 'unlisted', why, memberAddress: peerAddressOf(claimant) }
   }
   if (!isInDoubt || server.process !== undefined) return { kind: 'member' }
   const why = `cannot confirm that the stopped server ${place} is a member: server.${id} is ${listing!.host}, which is not an address of its host and does not answer`
   return { kind: 'unconfirmed', why }
 }
 
-function peerHostOf({ id, server }: Claimant): string | undefined {
-  const peers = [...server.settings!.ensemble.servers.values()].filter((entry) => entry.id !== BigInt(id))
-  return peers.map(({ addresses }) => addresses[0]?.host ?? '').find((host) => hostKind(host) === 'other')
+function peerAddressOf({ id, server: { settings } }: Claimant): string | undefined {
+  const entries = serversOf(settings!.ensemble, memberDefaults(settings!))
+  const peer = entries.find((entry) => entry.id !== id && hostKind(entry.host) === 'other')
+  return peer && addressOfMember(peer)
 }

@@ -2,14 +2,14 @@
 
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { NO_DEFAULTS, serversOf } from '../../config/inventory/from-config.ts'
+import { memberDefaults, serversOf } from '../../config/inventory/from-config.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { addressesOf } from '../../net/lookup.ts'
-import type { HostAddress } from '../../support/host-address.ts'
+import { type HostAddress, serverSelectorOf } from '../../support/host-address.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { addressForAllHosts } from '../all-hosts.ts'
-import { type Choice, candidatesIn, chooseServer, configOf, hasDoubtfulProcess, unreadError } from './choose.ts'
+import { type Choice, candidatesIn, chooseServer, hasDoubtfulProcess, selectedIn, unreadError } from './choose.ts'
 import { confirmPeer } from './confirm-peer.ts'
 import { localDownUnits } from './down-units.ts'
 import { localReport } from './local-report.ts'
@@ -36,17 +36,19 @@ const wayToThisHost = ({ sudo }: Search): Way => ({
  * runs too. Throws `usage` if the server is ambiguous, and `server.refused` if sudo fails.
  */
 export async function askThisHost(address: HostAddress, search: Search): Promise<ThisHost> {
-  const config = configOf(address)
+  const selector = serverSelectorOf(address)
   let report = localReport()
-  const runningServers = candidatesIn(report, config)
+  const runningServers = selectedIn(report, selector)
   const isIdentified = (server: FoundServer): boolean => memberIdOf({ server, report }) !== undefined
   const isLocalReportEnough =
     runningServers.length > 0 && runningServers.every(isIdentified) && !search.sudo && !search.isThorough
   const needsScript =
-    !isLocalReportEnough || hasDoubtfulProcess(report) || (config === undefined && (await localDownUnits()).length > 0)
+    !isLocalReportEnough ||
+    hasDoubtfulProcess(report) ||
+    (selector.config === undefined && (await localDownUnits()).length > 0)
   if (needsScript && existsSync('/proc/self')) {
     const { askNamed } = await import('./ask.ts')
-    report = await askNamed(wayToThisHost(search), search, config)
+    report = await askNamed(wayToThisHost(search), search, selector)
   }
   return { ...chooseServer(report, address), report }
 }
@@ -80,12 +82,12 @@ function hiddenFromUser({ server, report }: Sighted): readonly string[] {
 /** An address of the ensemble, if its members are on several hosts. */
 export function widerAddressOf(sighted: Sighted, address: HostAddress): string | undefined {
   const { settings } = sighted.server
-  const servers = settings === undefined ? [] : serversOf(settings.ensemble, NO_DEFAULTS)
+  const servers = settings === undefined ? [] : serversOf(settings.ensemble, memberDefaults(settings))
   if (new Set(servers.map(({ host }) => host)).size < 2) return undefined
   const ownId = memberIdOf(sighted)
   const ownServer = servers.find(({ id }) => id === ownId)
   const peers = servers.filter(({ host }) => host !== ownServer?.host)
-  return addressForAllHosts(ownServer, peers, configOf(address))
+  return addressForAllHosts(ownServer, peers, serverSelectorOf(address))
 }
 
 /** Lists the members from the local server's configuration, without a login to any peer. Throws `input.*`. */

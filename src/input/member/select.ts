@@ -1,6 +1,7 @@
 /* Finds the members that --ensemble and --member select, and their files. */
 
 import { isNoTarget, selectedServer, type Target } from '../../config/inventory/target.ts'
+import { hostAddressHint } from '../../ensemble/all-hosts.ts'
 import { isLocalHost } from '../../hosts/member-host.ts'
 import { NEEDS_HOSTS } from '../../support/advice.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -18,7 +19,7 @@ export async function selectMembers(
   })
   if (target.source.kind === 'connect') {
     throw new ZkopsError('usage', "cannot read a member's files through a client port", {
-      hint: 'Pass --connect with ssh://HOST, docker://NAME or kubectl://POD.',
+      hint: hostAddressHint(target.given.connect ?? ''),
     })
   }
   const allIds = target.servers.map(({ id }) => id)

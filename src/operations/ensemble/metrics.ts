@@ -1,6 +1,7 @@
 /* Reads all metrics of every member, or its response to one four-letter command. */
 
 import { accessOf } from '../../ensemble/access.ts'
+import { addressOfServer } from '../../ensemble/all-hosts.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { type EnsembleSample, type MemberPlace, placeOf } from '../../ensemble/member-status.ts'
 import { observeFound } from '../../ensemble/observe-target.ts'
@@ -16,6 +17,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import { pathGlob } from '../../support/path-glob.ts'
+import { quoted } from '../../support/shell-words.ts'
 import { ownResponse } from './own-response.ts'
 
 export { READING_COMMANDS } from '../../net/admin/reading-commands.ts'
@@ -105,9 +107,10 @@ export async function serverResponses(
 
 function nothingMatches(member: ObservedMember, command: ReadingCommand, patterns: readonly string[]): Finding {
   const message = `the response to ${command} has no line that matches ${patterns.join(' or ')}`
+  const address = quoted(addressOfServer(member.address.host, member.address.clientPort ?? member.address.securePort))
   const remedy =
     command === 'conf'
-      ? `Servers report only some settings. To read zoo.cfg, pass --connect ssh://${member.address.host} to "zkops config get".`
+      ? `Servers report only some settings. To read zoo.cfg, pass --connect ${address} to "zkops config get".`
       : 'Run the command without a pattern to see all lines.'
   return findingFactory(METRICS_FINDINGS)('metrics.not-reported', 'warning', message, {
     member: memberKey(member),

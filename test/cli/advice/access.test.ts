@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest'
 import { permissionHint } from '../../../src/cli/advice/access.ts'
 import { completeText } from '../../../src/cli/advice/complete.ts'
+import { baseOfConnect } from '../../../src/config/inventory/build-target.ts'
+import { parseConnect } from '../../../src/config/inventory/connect.ts'
+import { hostAddressHint } from '../../../src/ensemble/all-hosts.ts'
 import { NEEDS_HOSTS, NEEDS_ROOT } from '../../../src/support/advice.ts'
+import { quoted } from '../../../src/support/shell-words.ts'
+import { describeSelection } from '../../../src/target/selection.ts'
 import { RUNS } from '../../helpers/cli/invocation.ts'
 
 const hinted = (code, more) => permissionHint(code, '', { ...RUNS.member, ...more })?.replace(/.*run: /, '')
@@ -20,7 +25,7 @@ test('repeats a command with root only if it lacked root and that may help', () 
 test.each([
   ['inventory', [], /^Set "exec: ssh .*" in \/etc\/zkops\.yaml\.$/],
   ['address', [], /^Check that each member can be reached like the one in the address\.$/],
-  ['port', ['-c', 'zk1:2181', '--yes'], /^Run: zkops roll restart --connect ssh:\/\/zk1 --sudo$/],
+  ['port', ['-c', 'zk1:2181', '--yes'], /^Run: zkops roll restart --connect ssh:\/\/zk1\/clientPort=2181 --sudo$/],
   ['member', ['--member', '2', '--sudo'], /^Run: zkops roll restart --member 2 --connect ssh:\/\/zk1 --sudo$/],
   [
     'member',
@@ -29,6 +34,17 @@ test.each([
   ],
 ])('a roll by %s with %j learns how to reach the hosts', (route, argv, advice) => {
   expect(completeText(NEEDS_HOSTS, { ...RUNS[route], command: 'roll:restart', argv })).toMatch(advice)
+})
+
+test.each([
+  ['zk3:2182,zk1:2182', 'ssh://zk3/clientPort=2182'],
+  ['zk1', 'ssh://zk1/clientPort=2181'],
+  ['localhost:2182/app', 'local:///clientPort=2182'],
+  ['[2001:db8::1]:2182', "'ssh://[2001:db8::1]/clientPort=2182'"],
+])('the address that is suggested for %s keeps the client port', (connect, address) => {
+  const { address: suggested } = describeSelection({ base: baseOfConnect(parseConnect(connect)) }, { connect })
+  expect(quoted(suggested)).toBe(address)
+  expect(hostAddressHint(connect)).toContain(`--connect ${address},`)
 })
 
 test('root is asked for in the way of the target', () => {
@@ -41,8 +57,9 @@ test.each(['Set logs in zkops.yaml.', 'In zkops.yaml, set stop.', 'Delete its en
   'without an inventory, "%s" offers zkops init',
   (text) => {
     for (const route of ['address', 'member', 'port']) {
+      const address = route === 'port' ? 'ssh://zk1/clientPort=2181' : 'ssh://zk1'
       expect(completeText(text, RUNS[route])).toBe(
-        text.replace('zkops.yaml', 'the file that "zkops init ssh://zk1 --sudo" saves'),
+        text.replace('zkops.yaml', `the file that "zkops init ${address} --sudo" saves`),
       )
     }
     expect(completeText(text, RUNS.inventory)).toBe(text)

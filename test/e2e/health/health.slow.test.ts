@@ -118,9 +118,10 @@ describe('a rule without its data', () => {
     expect(result.checks).toContainEqual({ code: 'health.no-quorum', status: 'ok' })
     const lines = (await check()).stdout.trimEnd().split('\n')
     const count = result.checks.filter(({ status }) => status === 'unknown').length
-    expect(result.toCheckMore).toBe('run "zkops health check --json --connect local:// --sudo"')
+    const address = `local:///clientPort=${/:(\d+)/.exec(connect)![1]}`
+    expect(result.toCheckMore).toBe(`run "zkops health check --json --connect ${address} --sudo"`)
     expect(lines.filter((line) => line.includes('not checked'))).toEqual([
-      `not checked: ${count} rules, including disk-usage; to check more, run "zkops health check --connect local:// --sudo"`,
+      `not checked: ${count} rules, including disk-usage; to check more, run "zkops health check --connect ${address} --sudo"`,
     ])
     expect(lines).toHaveLength(7)
     expect((await check('--verbose')).stdout).toMatch(/^not checked: disk-usage, .* \(no access to the host\)/m)

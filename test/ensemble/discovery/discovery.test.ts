@@ -10,6 +10,7 @@ import { memberIdOf } from '../../../src/ensemble/discovery/member-id.ts'
 import { findMembers, namedServer, ownMemberOf } from '../../../src/ensemble/discovery/members.ts'
 import { podFor } from '../../../src/ensemble/discovery/pods.ts'
 import { parseReport } from '../../../src/ensemble/discovery/report.ts'
+import { loginHint } from '../../../src/ensemble/discovery/ssh.ts'
 import { containerOf } from '../../../src/net/platform/container.ts'
 import { throughExec } from '../../../src/net/remote/command.ts'
 
@@ -103,6 +104,36 @@ describe('the server of a host', () => {
     expect(() => chooseServer(report, SSH)).toThrow(hinting('--connect ssh://zk1/b/zoo.cfg'))
     expect(chooseServer(report, { ...SSH, ...other }).server.config).toBe(other.config)
     expect(() => namedServer({ ...SSH, config: '/c/zoo.cfg' }, WAY, report)).toThrow(/no ZooKeeper server/)
+  })
+
+  test.each([
+    ['that runs', server({ ...other, port: 2182 })],
+    ['that is stopped', server({ origin: 'usual', ...other, port: 2182 })],
+    ['in its own entry', server({ ...other, port: '', list: 'server.1=zk1:2889:3889;2182' })],
+    ['for TLS', server({ ...other, port: 2183, list: 'secureClientPort=2182' })],
+  ])('is selected by a client port %s', (_, wanted) => {
+    expect(chooseServer(host(server(), wanted), { ...SSH, clientPort: 2182 }).server.config).toBe(other.config)
+  })
+
+  test('is never one with another client port than that in the address', () => {
+    const select = (...servers) => namedServer({ ...SSH, clientPort: 2182 }, WAY, host(...servers))
+    const container = server({ placement: 'NSpid:\t7\t1', ...other, port: 2182 })
+    const withPeersPort = server({ list: 'server.1=zk1:2888:3888;2181\nserver.2=zk2:2888:3888;2182' })
+    for (const servers of [[server()], [withPeersPort], [server(), container]]) {
+      expect(() => select(...servers)).toThrow('no server with client port 2182 was found at ssh://zk1')
+    }
+    expect(() => select(server({ status: 'denied' }))).toThrow(hinting('pass --sudo'))
+    expect(() => select(container)).toThrow(hinting('DOCKER_HOST=ssh://zk1.'))
+    expect(() => select(server({ port: 2182 }), server({ ...other, port: 2182 }))).toThrow(
+      hinting('ssh://zk1/b/zoo.cfg'),
+    )
+  })
+
+  test('is not named by the port after the host, and a failed login says so', () => {
+    expect(loginHint({ ...SSH, port: 2182 }, false)).toMatch(
+      /that of ssh.* ssh:\/\/zk1\/clientPort=2182\n.*ssh -p 2182 zk1/,
+    )
+    expect(loginHint(SSH, false)).not.toContain('clientPort')
   })
 
   const neighbour = { origin: 'service', list: '', ...other }

@@ -60,14 +60,20 @@ describe('the named server', () => {
     ['that cannot listen at its entry while the original is down', {}, 'unknown', [NAMES]],
     ['whose id has moved', { hosts: ['zk1', 'zk5'] }, 'other', [NAMES]],
   ])('%s is a copy', async (_, fields, holder, peers) => {
-    expect(await standingOf(fields, holder, ...peers)).toMatchObject({ kind: 'copy', memberHost: 'zk2' })
+    expect(await standingOf(fields, holder, ...peers)).toMatchObject({
+      kind: 'copy',
+      memberAddress: 'ssh://zk2/clientPort=2181',
+    })
   })
 
   test.each([
     ['its own list', { myid: 4 }, []],
     ["its peers' lists", { myid: 4, hosts: [...NAMES, 'zk5'] }, [NAMES, NAMES]],
   ])('whose id is not in %s is unlisted', async (_, fields, peers) => {
-    expect(await standingOf(fields, 'unknown', ...peers)).toMatchObject({ kind: 'unlisted', memberHost: 'zk1' })
+    expect(await standingOf(fields, 'unknown', ...peers)).toMatchObject({
+      kind: 'unlisted',
+      memberAddress: 'ssh://zk1/clientPort=2181',
+    })
   })
 
   test('is not confirmed if it is stopped, and its address may be translated', async () => {

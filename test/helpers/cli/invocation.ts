@@ -29,7 +29,10 @@ export const RUNS = {
     { source: 'host', flags: '', servers: serversWith(['sh', null, null]), ownId: 1 },
     { lacksRoot: true, widerAddress: 'ssh://zk1' },
   ),
-  port: run({ source: 'connect', flags: ' --connect zk1:2181', servers: [] }, { widerAddress: 'ssh://zk1' }),
+  port: run(
+    { source: 'connect', flags: ' --connect zk1:2181', servers: [] },
+    { widerAddress: 'ssh://zk1/clientPort=2181' },
+  ),
 }
 
 /** The text as a run with `--ensemble prod` prints it. */

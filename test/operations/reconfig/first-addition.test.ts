@@ -57,7 +57,7 @@ test('an addition lists only what is missing', async () => {
   const target = await find()
   const ready = {
     target,
-    members: target.servers,
+    members: target.servers.map(({ id, host }) => ({ id, host, clientPort: 2182 })),
     servers: ['server.2'],
     preparations: [],
     isEnabled: true,
@@ -72,7 +72,7 @@ test('an addition lists only what is missing', async () => {
   expect(commands({})).toEqual([add])
   expect(commands({ hasWriteAccess: false, hasSuperuser: true })).toEqual([`${add} --auth-user super`])
   expect(commands({ isEnabled: false, hasWriteAccess: false, hasRoot: false })).toEqual([
-    'zkops init ssh://zk01 --sudo',
+    'zkops init ssh://zk01/clientPort=2182 --sudo',
     'zkops reconfig enable',
     add,
   ])

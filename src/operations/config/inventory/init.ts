@@ -20,6 +20,7 @@ import { normalizeInventory } from '../../../config/inventory/normalize.ts'
 import { targetFlags } from '../../../config/inventory/target.ts'
 import { readYaml, type YamlText } from '../../../config/inventory/yaml.ts'
 import { hostKind } from '../../../config/topology.ts'
+import { addressOfMember } from '../../../ensemble/all-hosts.ts'
 import type { Discovery } from '../../../ensemble/discovery/model.ts'
 import { withPaths } from '../../../ensemble/inventory/absolute-paths.ts'
 import { findInventory, INVENTORY_NAME } from '../../../ensemble/inventory/find.ts'
@@ -171,7 +172,7 @@ async function tryEntry(
     ensembles: Record<string, RawEnsemble>
   }
   const target = withPaths(baseOfEnsemble(file, inventoryEnsemble(name, ensembles[name]!)), file, homeDirectory())
-  const address = /^ssh:/i.test(live!.connect) ? live!.connect : `ssh://${target.servers[0]!.host}`
+  const address = /^ssh:/i.test(live!.connect) ? live!.connect : addressOfMember(target.servers[0]!)
   const hasOtherEnsembles = Object.keys(ensembles).length > 1
   const remedies = {
     access: `zkops init ${quoted(address)} --sudo${targetFlags({ inventory, ensemble: name })}`,

@@ -2,12 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { TargetHosts } from '../../../config/inventory/target.ts'
+import { addressOfServer } from '../../../ensemble/all-hosts.ts'
 import { isLocalHost } from '../../../hosts/member-host.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { scriptTimeoutMs } from '../../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { limitHeapGrowth } from '../../../support/heap-growth.ts'
-import { hostAddressText, THIS_HOST } from '../../../support/host-address.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { canCollect, rejectDuplicateServer, type SurveyedMember, secretsOf, surveyMember } from '../collect/member.ts'
 import { redactLog } from '../collect/redact.ts'
@@ -139,7 +139,8 @@ async function surveyMembers({ target, ids, signal }: LogsOptions): Promise<read
   const selectedServers = ids.length === 0 ? defaultServers : servers.filter(({ id }) => ids.includes(id))
   if (!selectedServers.some(canCollect)) {
     const host = selectedServers[0]?.host ?? connect?.[0]?.host ?? 'HOST'
-    const address = isLocalHost(host) ? THIS_HOST : hostAddressText({ scheme: 'ssh', host })
+    const port = selectedServers[0]?.ports.client ?? connect?.[0]?.port
+    const address = addressOfServer(isLocalHost(host) ? 'localhost' : host, port)
     throw new ZkopsError(
       'usage',
       'cannot read logs through a client port: they need the host, container or pod of a server',

@@ -6,6 +6,7 @@
 import { inventoryFile } from '../../../change/install/inventory.ts'
 import { type Target, targetFlags } from '../../../config/inventory/target.ts'
 import { hostKind } from '../../../config/topology.ts'
+import { addressOfServer } from '../../../ensemble/all-hosts.ts'
 import { entersContainer } from '../../../ensemble/command-routes.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { loginFlags } from '../enable/superuser.ts'
@@ -17,7 +18,7 @@ const BARE_ID = /^(?:server\.)?(\d+)$/
 export interface Addition {
   readonly target: Target
   /** The members, with the hosts of their entries. */
-  readonly members: readonly { readonly id: number | null; readonly host: string }[]
+  readonly members: readonly { readonly id: number | null; readonly host: string; readonly clientPort: number | null }[]
   /** The arguments of `reconfig add`. */
   readonly servers: readonly string[]
   readonly isEnabled: boolean
@@ -65,7 +66,7 @@ function rootAccessOf({ target, members, hasRoot }: Addition): {
     return { flags: targetFlags({ ...given, ...selector, sudo: true }) }
   }
   // `other` is neither a loopback nor a wildcard host. `additionSteps` has checked that there is one.
-  const host = members.find((member) => hostKind(member.host) === 'other')!.host
+  const { host, clientPort } = members.find((member) => hostKind(member.host) === 'other')!
   // An address in the environment would take precedence over the new inventory, unless the ensemble is named.
   const entry = {
     inventory: selector.inventory,
@@ -94,7 +95,7 @@ function rootAccessOf({ target, members, hasRoot }: Addition): {
     tlsServername,
   })
   return {
-    step: `Give zkops access to the hosts: zkops init ${quoted(`ssh://${host}`)} --sudo${initFlags}`,
+    step: `Give zkops access to the hosts: zkops init ${quoted(addressOfServer(host, clientPort))} --sudo${initFlags}`,
     flags: targetFlags({ ...entry, authUser, authScheme, passwordFile }),
   }
 }

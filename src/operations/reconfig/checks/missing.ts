@@ -25,9 +25,10 @@ export async function missingForAddition(
   )
   const surveys = located.flatMap((member) => member?.survey ?? [])
   const hasLocalMember = target.servers.some(({ exec }) => exec === null || LOCAL_SHELL.test(exec))
+  const listedMembers = target.servers.map(({ id, host, ports }) => ({ id, host, clientPort: ports.client }))
   return additionSteps({
     target,
-    members: target.servers.length > 0 ? target.servers : overview.members.map(({ address }) => address),
+    members: listedMembers.length > 0 ? listedMembers : overview.members.map(({ address }) => address),
     servers,
     isEnabled,
     hasWriteAccess: isEnabled ? code !== 'refused.not-authorised' : access.writable === true,

@@ -1,0 +1,32 @@
+/* Selects the servers of a host by the client port in their configuration. Pure. */
+
+import { memberDefaults } from '../../config/inventory/from-config.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { memberIdOf, type Sighted } from './member-id.ts'
+import { type HostReport, outsideContainers } from './report.ts'
+
+/** The plaintext and TLS ports, from zoo.cfg and from the server's own entry. */
+export function clientPortsOf(sighted: Sighted): readonly number[] {
+  const { settings } = sighted.server
+  if (settings === undefined) return []
+  const id = memberIdOf(sighted)
+  const entry = id === undefined ? undefined : settings.ensemble.servers.get(BigInt(id))
+  const { clientPort, secure } = memberDefaults(settings)
+  return [entry?.client?.port ?? clientPort, entry?.secureClient?.port ?? secure].filter((port) => port !== null)
+}
+
+/** The servers of containers stay in the report, because a published port need not be the one in their zoo.cfg. */
+export function withClientPort(report: HostReport, port: number): HostReport {
+  const servers = report.servers.filter(
+    (server) => server.container !== undefined || clientPortsOf({ server, report }).includes(port),
+  )
+  return { ...report, servers }
+}
+
+export function unknownPortError(port: number, place: string, report: HostReport): ZkopsError {
+  const hasUnreadConfig = outsideContainers(report).some(({ unread }) => unread?.status === 'denied')
+  const permission = hasUnreadConfig && !report.isRoot ? 'A zoo.cfg there cannot be read: pass --sudo. ' : ''
+  return new ZkopsError('usage', `no server with client port ${port} was found ${place}`, {
+    hint: `${permission}If the server is stopped, name another member, or replace /clientPort=${port} with the path of its zoo.cfg. If the port is forwarded, as by a tunnel, a load balancer or a container, name the server's own host or container.`,
+  })
+}
