@@ -3,6 +3,7 @@
  * its own arguments. One that is about something else than the run's target names that itself, and keeps it. Pure.
  */
 
+import { isHostAddress } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type Argument, commandText, flagArgument, type PrintedCommand, readArguments } from './find-commands.ts'
 import type { Invocation } from './invocation.ts'
@@ -12,6 +13,8 @@ import { type CommandSyntax, syntaxOf } from './syntax.ts'
 /** These commands read nothing of a deployment. */
 const REFERENCE_COMMANDS = ['help', 'explain', 'schema', 'completion']
 const SELECTING_FLAGS: readonly (string | undefined)[] = ['inventory', 'ensemble', 'connect', 'config', 'local']
+const FILE_FLAG = /^(admin-)?(password-file|client-config|jaas|tls-(ca|cert|key))$/
+const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])([:,/]|$)/
 /** These commands work on the files of a member, and cannot do anything with a client port. */
 const FILE_COMMAND = /^(data|epoch|log|snapshot):/
 /** Without --member, these commands can be about several members. */
@@ -26,9 +29,34 @@ export function completeCommand(printed: PrintedCommand, invocation: Invocation,
   if (REFERENCE_COMMANDS.includes(printed.syntax.id)) return commandText(printed)
   const command = withoutCopies(printed, invocation.copies)
   if (command === undefined) return undefined
+  if (command.isForOtherHost && !hasFlag(command.args, 'member')) return forOtherHost(command, invocation)
 
   const args = namesOwnTarget(command) ? command.args : withTarget(command, invocation, member)
   return commandText({ name: command.name, args }, command.hasSudo ? 'zkops' : programFor(args, invocation))
+}
+
+/** Every host has root, but it need not have another user of this one, or zkops in the same directory. */
+function forOtherHost(command: PrintedCommand, invocation: Invocation): string {
+  const needsRoot = /^sudo (?!-u )/.test(invocation.program) && !command.hasSudo
+  const args = withoutLocalArguments(command, invocation)
+  return commandText({ name: command.name, args }, needsRoot ? 'sudo zkops' : 'zkops')
+}
+
+/** Another host lacks the inventory, the files and the ssh keys of this one, so capitals replace what was taken from the run. */
+function withoutLocalArguments({ args }: PrintedCommand, { selection }: Invocation): readonly Argument[] {
+  const runArguments = readSelection(selection?.flags ?? '').map(({ text }) => text)
+  const localArguments = args.filter((argument) => runArguments.includes(argument.text) && isLocal(argument))
+  const firstSelecting = localArguments.find(({ flag }) => SELECTING_FLAGS.includes(flag))
+  return args.flatMap((argument) => {
+    if (!localArguments.includes(argument)) return [argument]
+    if (argument === firstSelecting) return [flagArgument('connect', 'LEADER:PORT')]
+    return FILE_FLAG.test(argument.flag!) ? [flagArgument(argument.flag!, 'FILE')] : []
+  })
+}
+
+function isLocal({ flag, value }: Argument): boolean {
+  if (flag === 'connect') return isHostAddress(value) || LOOPBACK.test(value)
+  return flag === 'sudo' || SELECTING_FLAGS.includes(flag) || FILE_FLAG.test(flag!)
 }
 
 /** Root has other ssh keys than the user, so sudo is not carried over to an address that the run has not used. */

@@ -2,8 +2,8 @@
  * Completes the advice in a result or an error for the run that prints it.
  *
  * A command gets the target, the login, the member and `sudo`, and the path of a member's copy becomes --member. One
- * that names a path or another target keeps it. Only the fields in `ADVICE_FIELDS` are completed, because any other
- * may hold the data of users.
+ * that names a path or another target keeps it, and one for another host gets nothing of this machine. Only the fields
+ * in `ADVICE_FIELDS` are completed, because any other may hold the data of users.
  *
  * access.ts replaces `GET_HOSTS` and `GET_ROOT` with the way that works for the target: --sudo, an address, or a field
  * of the inventory. Without an inventory, it replaces "in zkops.yaml" with the `zkops init` that creates one.

@@ -22,6 +22,8 @@ export interface PrintedCommand {
   readonly args: readonly Argument[]
   /** The sentence already runs it through sudo. */
   readonly hasSudo: boolean
+  /** The sentence tells the user to run it on a member's host, which need not be this one. */
+  readonly isForOtherHost: boolean
 }
 
 /** The program and up to three words. A command in single quotes or in a crontab line is text for another program. */
@@ -32,6 +34,9 @@ const WORD = /^ (?:\.{1,2}(?= |$)|"[^"\n]*"|(?:'[^'\n]*'|\\'|[\w@%+=~/-]|[.,:]+(
 const FLAG = /^ (--[a-z]|-c$)/
 const WORD_OF_PROSE = /^ [a-z]+(-[a-z]+)*$/
 const SUDO_PREFIX = /(?<![\w-])sudo (\S+ ){0,4}$/
+/** An instruction that begins with the host holds for the rest of its line. */
+const HOST_BEFORE = /(\bOn (its host|the host of )[^\n]*|\brun on \S+: )$/
+const HOST_AFTER = /^"? on (its|that|the server's) host\b/
 
 /** Replaces each command. If `rewrite` returns undefined, the command is kept. */
 export function replaceCommands(text: string, rewrite: (command: PrintedCommand) => string | undefined): string {
@@ -58,7 +63,10 @@ function commandAt(text: string, index: number, words: readonly string[]): Print
   const name = nameWords.join(' ')
   const before = text.slice(0, index)
   const rest = text.slice(index + `zkops ${name}`.length)
-  return { syntax, name, args: readArguments(rest, syntax, before.endsWith(': ')), hasSudo: SUDO_PREFIX.test(before) }
+  const args = readArguments(rest, syntax, before.endsWith(': '))
+  const after = text.slice(index + commandText({ name, args }).length)
+  const isForOtherHost = HOST_BEFORE.test(before) || HOST_AFTER.test(after)
+  return { syntax, name, args, hasSudo: SUDO_PREFIX.test(before), isForOtherHost }
 }
 
 /** Reads arguments from the start of `text`. A command that follows a colon reaches to the end of its sentence. */

@@ -83,6 +83,31 @@ test('sudo is not carried over to an address, because root has other ssh keys', 
   expect(completeText('zkops data repair --member 2', run)).toBe(`zkops data repair ${SSH} --member 2`)
 })
 
+test.each([
+  'On the host of server 2, run "zkops data doctor zoo.cfg". Start it once "zkops data doctor" exits with 0.',
+  'On its host, first run "zkops data repair ZOO_CFG --connect OTHER_MEMBER".',
+  'Free space with "zkops data purge" on that host.',
+  'To see the changes, run on zk2: zkops config diff /etc/zoo.cfg --live zk2:2181',
+])('a command for another host gets neither the user nor the target: %s', (text) => {
+  expect(completeText(text, { ...RUNS.inventory, program: 'sudo -u zkops zkops' })).toBe(text)
+  expect(completeText(text, { ...RUNS.inventory, program: 'sudo /opt/bin/zkops' })).toBe(
+    text.replaceAll('zkops ', 'sudo zkops '),
+  )
+})
+
+test.each([
+  [' --inventory /a.yaml --ensemble prod', ' --connect LEADER:PORT'],
+  [' --connect local:///etc/b/zoo.cfg --sudo', ' --connect LEADER:PORT'],
+  [' --connect localhost:2182', ' --connect LEADER:PORT'],
+  [' --connect zk1:2281 --auth-user a --tls-ca ca.pem', ' --connect zk1:2281 --auth-user a --tls-ca FILE'],
+])('on another host,%s becomes%s', (flags, expected) => {
+  const textWith = (words) => `On its host, run "zkops data repair /zoo.cfg${words}".`
+  const run = { ...RUNS.inventory, selection: { ...RUNS.inventory.selection, flags } }
+  expect(completeText(`${textWith(flags)}\nzkops roll resume`, run)).toBe(
+    `${textWith(expected)}\nzkops roll resume${flags}`,
+  )
+})
+
 test('completing a text twice changes nothing, and never removes a character', () => {
   const pieces = fc.constantFrom(
     ...['zkops ', 'data repair', 'roll restart', 'znode get', ' --member 2', ' --yes', ' /a', " 'a b'", ' --'],
@@ -109,4 +134,14 @@ test.each([
   const argv = `data repair ${SSH} --member 2`.split(' ')
   expect(printedProblems(argv, { stdout: '', stderr })[0]).toMatch(problem)
   expect(printedProblems(argv, { stdout: JSON.stringify({ hint: stderr }), stderr: '' })[0]).toMatch(problem)
+})
+
+test.each([
+  ['Run: zkops roll restart --connect ssh://zk3 --sudo', /lacks the client port/],
+  ['Run: zkops roll restart --connect ssh://zk3/clientPort=2181 --sudo', /lacks the client port/],
+  ['On the host of server 2, run "sudo -u zkops zkops data doctor zoo.cfg".', /another host/],
+  ['Run "zkops data purge --ensemble prod" on that host.', /another host/],
+])('after a run by client port, the check of all tests rejects %s', (stderr, problem) => {
+  const argv = 'roll restart -c zk3:2182,zk1:2182'.split(' ')
+  expect(printedProblems(argv, { stdout: '', stderr })[0]).toMatch(problem)
 })

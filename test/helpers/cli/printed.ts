@@ -45,6 +45,9 @@ const TARGET_FLAGS = ['connect', 'ensemble', 'inventory']
 const HOST_ADDRESS = /^(ssh|docker|podman|kubectl|local):/
 /** Follows a command that tests a client port from another machine. */
 const FOR_CLIENT_HOST = /^" fails on a client's host/
+/** These precede and follow a command that is run on a member's host. */
+const AFTER_HOST = /(On (its host|the host of)[^\n]*|run on \S+)$/
+const BEFORE_HOST = /^[^"]*"? on (its|that|the server's) host/
 const PLACEHOLDER = /^[A-Z]/
 
 /** A command stands in double quotes, after a colon or a parenthesis, or at the start of a line. */
@@ -101,7 +104,11 @@ function commandProblems(text: string, run: Parsed): string[] {
     const command = parsePrinted(shellWords(line).words)
     if (command === undefined) return further
     const isForClient = FOR_CLIENT_HOST.test(text.slice(index + whole.length))
-    const errors = [...command.errors, ...(isForClient ? [] : targetErrors(command, run))]
+    const isForMember =
+      AFTER_HOST.test(text.slice(0, index)) || BEFORE_HOST.test(line + text.slice(index + whole.length).slice(0, 30))
+    const placeErrors = isForMember ? otherHostErrors(command, whole) : targetErrors(command, run)
+    const lostPort = text.endsWith('Example', index) ? [] : portErrors(command, run)
+    const errors = [...command.errors, ...lostPort, ...(isForClient ? [] : placeErrors)]
     return [...errors.map((error) => `"zkops ${line}", which ${error}`), ...further]
   })
 }
@@ -153,6 +160,28 @@ function flagName({ flags }: Syntax, typed: string): string {
   const spellings = (name: string): string[] => [name, ...(flags[name]!.aliases ?? [])].map((long) => `--${long}`)
   const isTyped = (name: string): boolean => spellings(name).includes(typed) || typed === `-${flags[name]!.char}`
   return Object.keys(flags).find(isTyped) ?? typed.replace(/^--(no-)?/, '')
+}
+
+/** With --member, a command goes to the host by itself. */
+function otherHostErrors({ flags }: Parsed, text: string): string[] {
+  const localFlags = flags.has('member') ? [] : ['inventory', 'ensemble'].filter((name) => flags.has(name))
+  const localWords = [
+    ...(/^\W*(run )?sudo -u /i.test(text) ? ['sudo -u'] : []),
+    ...localFlags.map((name) => `--${name}`),
+  ]
+  return localWords.map((word) => `is for another host, but has ${word}`)
+}
+
+/** A host may have servers of several ensembles, so the address of a host must keep the client port that the run had. */
+function portErrors({ flags }: Parsed, run: Parsed): string[] {
+  const typed = run.flags.get('connect')
+  const address = flags.get('connect') ?? ''
+  if (typed === undefined || HOST_ADDRESS.test(typed) || !/^(ssh|local):\/\/(?!HOST)/.test(address)) return []
+  const port = /\/clientPort=(\d+)$/.exec(address)?.[1]
+  // A single address may lead to peers with other ports.
+  const typedPorts = typed.split(',').map((server) => /:(\d+)(\/|$)/.exec(server)?.[1] ?? '2181')
+  const isKept = port !== undefined && (typedPorts.length === 1 || typedPorts.includes(port))
+  return isKept ? [] : ['lacks the client port of the run']
 }
 
 function targetErrors({ syntax, flags, operands }: Parsed, run: Parsed): string[] {
