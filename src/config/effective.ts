@@ -2,8 +2,7 @@
 
 import type { Int } from '../support/json-types.ts'
 import type { ServerLine } from './ensemble.ts'
-import { defaultOf, isReadBy, KEYS, keySpec } from './keys/table.ts'
-import type { KeySpec } from './keys/types.ts'
+import { defaultOf, isKnownKey, isReadBy, KEYS, keySpec } from './keys/table.ts'
 import {
   configuredKeys,
   displaySettingValue,
@@ -48,7 +47,7 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
   const { key, value, file, line } = setting
   const definition = keySpec(key)
   const flag = member.flags.get(`zookeeper.${key}`)
-  const unusedReason = whyUnused(definition, release)
+  const unusedReason = whyUnused(key, release)
   // The server copies a 'passed' key from zoo.cfg to its system property, which replaces the value of the flag.
   const overridesFlag = flag !== undefined && definition?.place === 'passed'
   const overrideNote = overridesFlag ? `overrides ${displaySettingValue(key, flag.value)} in ${flag.file}` : null
@@ -65,8 +64,10 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
 }
 
 /** The reason why a key in zoo.cfg has no effect, or null if the release reads it. */
-function whyUnused(definition: KeySpec | undefined, release: Release): string | null {
-  if (definition === undefined) return 'no server reads this key'
+function whyUnused(key: string, release: Release): string | null {
+  const definition = keySpec(key)
+  // A provider may read any key with its prefix, such as authProvider.1.
+  if (definition === undefined) return isKnownKey(key) ? null : 'ZooKeeper does not read this key'
   if (!isReadBy(definition, release)) return `not supported in ${release.name}`
   return definition.place === 'flag' ? 'works only as a JVM flag' : null
 }

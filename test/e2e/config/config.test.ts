@@ -254,7 +254,7 @@ describe('explain', () => {
 
   test('lists the values of a file with their origins', async () => {
     write({
-      'zoo.cfg': `${STANDALONE}snapCount=5\njute.maxbuffer=9\n`,
+      'zoo.cfg': `${STANDALONE}snapCount=5\njute.maxbuffer=9\nauthProvider.1=a.B\nsuperUser.ops=ops\nsnapCont=1\n`,
       'java.env': 'SERVER_JVMFLAGS="-Dzookeeper.snapCount=6 -Dzookeeper.maxCnxns=7 -Djute.maxbuffer=8"',
     })
     type Value = {
@@ -269,6 +269,7 @@ describe('explain', () => {
     const of = (key: string) => result.values.filter((value) => value.key === key)
     expect(of('snapCount')).toMatchObject([{ value: '5', origin: 'file', line: 4, note: 'overrides 6 in java.env' }])
     expect(of('maxCnxns')).toMatchObject([{ value: '7', origin: 'flag' }])
+    expect(['authProvider.1', 'superUser.ops', 'snapCont'].map((key) => of(key)[0]!.used)).toEqual([true, true, false])
     expect(of('jute.maxbuffer')).toMatchObject([
       { value: '9', origin: 'file', used: false },
       { value: '8', origin: 'flag', used: true },
