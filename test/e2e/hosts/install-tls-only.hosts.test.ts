@@ -67,6 +67,11 @@ describeInFull('a TLS-only ensemble', () => {
     await list({ secure: 2281 }, [1, 2, 3])
     await type('zkops reconfig scale 3 --install --execute')
     await expectTlsOnly(2, 3)
+    const tlsFlags = `--tls-ca ${INVENTORY_TLS.ca} --tls-cert ${INVENTORY_TLS.cert} --tls-key ${INVENTORY_TLS.key}`
+    const certs = await operator.run(`zkops health certs -c zk2:2281 ${tlsFlags} --jaas ${JAAS_FILE}`, {
+      user: 'admin',
+    })
+    expect(certs.stdout).toContain('3 of 3 ports present certificates')
     await type('zkops reconfig replace 3 --with server.4=zk4 --install --stop --execute')
 
     await type('zkops znode set /app bad --execute')

@@ -7,6 +7,7 @@ import { createServer, type TlsOptions } from 'node:tls'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { servedChain } from '../../../src/net/served-chain.ts'
 import { checkCertificates } from '../../../src/operations/health/certs/check.ts'
+import { discoveredPorts } from '../../../src/operations/health/certs/sources.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { createCertificates, type TestCertificates } from '../../helpers/certificates/client-tls.ts'
 
@@ -185,4 +186,14 @@ describe('certificates in stores', () => {
     expect((await look([member(1, [])])).codes).toEqual(['certs.none info'])
     await expect(look([join(stage, 'no/such/zoo.cfg')])).rejects.toThrow('does not exist')
   })
+})
+
+test('one address of a TLS ensemble leads to the ports of the other members', () => {
+  const named = [{ member: null, kind: 'client', host: 'zk2', port: 2281, certain: true }] as const
+  const member = (id, clientPort, securePort) => ({ id, host: `zk${id}`, clientPort, securePort })
+  const members = [member(1, null, 2281), member(2, null, 2281), member(3, 2181, 2281), member(4, 2181, null)]
+  expect(discoveredPorts(named, members)).toEqual([
+    { member: 1, kind: 'client', host: 'zk1', port: 2281, certain: true },
+    { member: 3, kind: 'client', host: 'zk3', port: 2281, certain: false },
+  ])
 })

@@ -7,23 +7,25 @@
  */
 
 import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
+import type { Member } from '../../../config/member.ts'
 import { type CertificateView, certificateView } from '../../../config/security/certificate.ts'
 import type { MemberStore } from '../../../config/security/store.ts'
 import { tlsMaterial } from '../../../ensemble/access.ts'
 import { passwordIn } from '../../../ensemble/inventory/password.ts'
 import { type FoundTarget, tlsOfFlags } from '../../../ensemble/inventory/target.ts'
-import { targetName } from '../../../ensemble/observe-target.ts'
+import { observeFound, targetName } from '../../../ensemble/observe-target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { callerOf } from '../../../ensemble/security/caller.ts'
 import type { TlsMaterial } from '../../../net/exchange.ts'
 import { servedChain } from '../../../net/served-chain.ts'
 import { answersInPlaintext } from '../../../net/tls-diagnosis.ts'
+import { nullUnlessFatal } from '../../../support/errors.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
 import { type GivenStore, readGivenFiles } from './given-files.ts'
 import { judgeCertificates } from './judge.ts'
 import { readMembers } from './members.ts'
-import { type MemberFiles, type TlsPort, tlsPorts } from './sources.ts'
+import { discoveredPorts, type MemberFiles, type TlsPort, tlsPorts } from './sources.ts'
 
 export interface CertsOptions {
   /** Null if only files are to be checked. */
@@ -86,7 +88,7 @@ export interface ProbedPort extends TlsPort {
 
 /** Throws `usage.*` and `input.*`. Ports that do not respond are part of the result. */
 export async function checkCertificates(options: CertsOptions, now = Date.now()): Promise<CertsResult> {
-  const { files, storePasswordFile, quorumTls, signal } = options
+  const { files, storePasswordFile, signal } = options
   const password = storePasswordFile === undefined ? undefined : passwordIn(storePasswordFile)
   const { configs: configPaths, given } = readGivenFiles(files, password)
   const foundTarget = options.live
@@ -95,7 +97,7 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
   const configs = members.map(({ config }) => config)
 
   const material = await tlsMaterial(target === null ? await tlsOfFlags(options.credentials) : target.tls)
-  const portsToProbe = target === null ? [] : tlsPorts(target, configs, quorumTls)
+  const portsToProbe = foundTarget === null ? [] : await portsOfTarget(foundTarget, configs, options)
   const ports = target === null ? [] : await probePorts(portsToProbe, target, material, signal)
 
   const stores = [
@@ -125,6 +127,19 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     caller: caller.chain.map((certificate) => certificateView(certificate, now)),
     findings: [...findings, ...(foundTarget?.findings ?? [])],
   }
+}
+
+/** A connect string with TLS settings stands for the whole ensemble, as in the health check. */
+async function portsOfTarget(
+  found: FoundTarget,
+  configs: readonly Member[],
+  { quorumTls, signal }: CertsOptions,
+): Promise<readonly TlsPort[]> {
+  const { target } = found
+  const named = tlsPorts(target, configs, quorumTls)
+  if (target.servers.length > 0 || target.tls === null) return named
+  const observed = await observeFound(found, { signal }).catch(nullUnlessFatal)
+  return [...named, ...discoveredPorts(named, observed?.overview.members.map(({ address }) => address) ?? [])]
 }
 
 async function probePorts(

@@ -14,6 +14,7 @@ import type { PeerHost } from '../../../config/security/peer.ts'
 import type { MemberStore } from '../../../config/security/store.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { isEnabled } from '../../../ensemble/network/member-config.ts'
+import type { MemberAddress } from '../../../net/observe/model.ts'
 import type { Count } from '../../../support/json-types.ts'
 
 export type PortKind = 'client' | 'quorum' | 'election' | 'admin'
@@ -55,6 +56,16 @@ export interface UnreadMember {
 }
 
 const DEFAULT_ADMIN_PORT = 8080
+
+/** The TLS ports of the members that a connect string leads to, but does not name. */
+export function discoveredPorts(named: readonly TlsPort[], members: readonly MemberAddress[]): readonly TlsPort[] {
+  return members.flatMap(({ id, host, clientPort, securePort }): readonly TlsPort[] => {
+    const isNamed = named.some((port) => port.host === host && port.port === securePort)
+    if (securePort === null || isNamed) return []
+    // A member with a known plaintext port may have no TLS port, or another one than its peers.
+    return [{ member: id, kind: 'client', host, port: securePort, certain: clientPort === null }]
+  })
+}
 
 export function tlsPorts(target: Target, configs: readonly Member[], quorumTls: boolean): readonly TlsPort[] {
   const allUseQuorumTls = quorumTls || configs.some((member) => isEnabled(member, 'sslQuorum'))
