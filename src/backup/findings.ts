@@ -80,7 +80,7 @@ export const BACKUP_FINDINGS = {
     summary: 'The backup may belong to another ensemble.',
     cause: 'The restored tree lists none of the members whose data it replaces.',
     evidence: 'The addresses in its /zookeeper/config.',
-    remedy: 'Check --repo, unless the ensemble has moved to other hosts.',
+    remedy: 'Check --repo or --from, unless the ensemble has moved to other hosts.',
     source,
   },
   'backup.not-restorable': {

@@ -1,9 +1,8 @@
 /* Compares a backup with the members on which it is to be installed: its origin, their loss, and their readiness. */
 
-import { backupFinding } from '../../backup/findings.ts'
 import type { Position } from '../../backup/format.ts'
 import { siteName } from '../../change/install/site.ts'
-import { type Ensemble, peerAddress } from '../../config/ensemble.ts'
+import type { Ensemble } from '../../config/ensemble.ts'
 import { flagOf, type RequiredProperty } from '../../datadir/write/server-needs.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { nextStartOf, propertiesOf } from '../../hosts/survey/next-start.ts'
@@ -11,7 +10,6 @@ import type { MemberResponse } from '../../net/observe/model.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { type Loss, type Refusal, refusal } from '../../support/change.ts'
-import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
 import type { MemberSite } from '../install/member-site.ts'
 
@@ -32,24 +30,6 @@ export function originNote(
   )
   const from = [...new Set(sources)].sort().join(', ') || 'servers that the repository does not record'
   return `the backup was taken from ${from}${members.length === 0 ? '' : `; its members were ${members.join(', ')}`}`
-}
-
-/** A move to other hosts is legitimate, so a backup of other members is not refused. */
-export function originFindings(
-  storedMembership: Ensemble | null,
-  presentMembership: Ensemble | null,
-): readonly Finding[] {
-  if (storedMembership === null || presentMembership === null) return []
-  const storedAddresses = addressesOf(storedMembership)
-  const presentAddresses = addressesOf(presentMembership)
-  if (storedAddresses.some((address) => presentAddresses.includes(address))) return []
-  return [
-    backupFinding('backup.other-members', 'warning', `the backup is of other members: ${storedAddresses.join(', ')}`),
-  ]
-}
-
-function addressesOf({ servers }: Ensemble): string[] {
-  return [...servers.values()].flatMap(({ addresses }) => addresses.map(peerAddress))
 }
 
 /**

@@ -1,11 +1,10 @@
 /* Determines the previous membership, and the findings about the lost members. */
 
+import { membershipIn } from '../../backup/origin.ts'
 import { type Ensemble, isQuorum, votersOf } from '../../config/ensemble.ts'
 import type { SnapshotContent } from '../../datadir/write/tree-bytes.ts'
-import { membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { readValue } from '../../znodes/values.ts'
 import { recoverFinding } from './findings.ts'
 import type { GeneratedMember } from './generate.ts'
 import { PLAIN_SETTINGS } from './members.ts'
@@ -18,13 +17,6 @@ export interface OldMembers {
   readonly majority: boolean
   /** `zxid` is the last recovered transaction. */
   findings(zxid: bigint, generated: readonly GeneratedMember[]): Iterable<Finding>
-}
-
-export async function membershipIn({ tree, sources }: SnapshotContent, signal: AbortSignal): Promise<Ensemble | null> {
-  const znode = tree.lookup('/zookeeper/config')
-  const bytes = znode ? await readValue(sources, znode.value, signal) : null
-  const value = Buffer.from(bytes ?? [])
-  return membershipOf(value.toString('latin1').split('\n'), 'config-znode')
 }
 
 /** Reads the membership from the tree, or else from a survivor's configuration. */

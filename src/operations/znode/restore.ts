@@ -3,15 +3,18 @@
  * errors and missing changes. The ancestors of the subtree are planned next, and then the subtree itself.
  */
 
+import { membershipIn, originFindings } from '../../backup/origin.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
 import { type Content, isFound } from '../../change/znodes/model.ts'
 import { readZnode } from '../../change/znodes/read.ts'
 import { counterOf, NO_SEQUENCE, sequenceOf } from '../../change/znodes/sequence.ts'
 import { tallyText } from '../../change/znodes/tally.ts'
+import type { Ensemble } from '../../config/ensemble.ts'
+import { membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
+import { isCode, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { isoTime } from '../../support/time.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import type { OfflineTree } from '../../znodes/offline.ts'
@@ -69,6 +72,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
     diff: singleValueDiff(planning, changedValue, showSecrets),
     findings: [
       ...tree.findings,
+      ...originFindings(await membershipIn(tree, connection.signal), await liveMembership(connection)),
       ...tallyWarning('znode.kept', keptEphemerals, keptMessage),
       ...(planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)),
     ],
@@ -79,6 +83,12 @@ export async function planRestore(connection: Connection, options: RestoreOption
       realPath === '/' && `${connection.systemPath} is left out.`,
     ],
   })
+}
+
+/** Null if the servers publish none, or the session may not read it. */
+async function liveMembership(connection: Connection): Promise<Ensemble | null> {
+  const config = await connection.read((session) => session.config()).catch(nullUnlessFatal)
+  return membershipOf(config?.text.split('\n') ?? [], 'config-znode')
 }
 
 function restorePointText({ zxid, timeMs }: OfflineTree): string {

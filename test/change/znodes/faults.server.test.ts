@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { ROOT } from '../../helpers/cli/run.ts'
 import { base64, type Dump, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/clients/java-client.ts'
 import { AS_APP, createSample, createWide, removal, writeProxy, znodeCli } from '../../helpers/commands/znode.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { FIXTURES, FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
@@ -194,6 +194,14 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     expect(await cli.execute(...args, '--connect', proxy.address)).toMatchObject({ exitCode: 6 })
     expect(await cli.execute(...args)).toMatchObject({ ...DONE, counts: { setacl: 3 } })
     expect(Object.values(await java.dump(root)).map(({ acl }) => acl)).toEqual(Array(4).fill('ip:10.1.2.3:1'))
+  })
+
+  test.runIf(zookeeper !== '3.4.14')('restore warns about the tree of another ensemble', async () => {
+    const findingsOf = async (...from: string[]) =>
+      (await cli.json(['restore', '/', '--from', ...from, '--dry-run'])).findings.map(({ code }) => code)
+    const other = join(FIXTURES, '3.9.5/ensemble/server.1')
+    expect(await findingsOf(`${other}/data`, '--log-dir', `${other}/datalog`)).toContain('backup.other-members')
+    expect(await findingsOf(ensemble.status.servers[0]!.config)).not.toContain('backup.other-members')
   })
 
   test('undo refuses a change that was made on another ensemble', async () => {

@@ -1,11 +1,7 @@
 import { expect, test } from 'vitest'
+import { originFindings } from '../../../src/backup/origin.ts'
 import { sitesName } from '../../../src/change/install/site.ts'
-import {
-  lossOnMembers,
-  originFindings,
-  originNote,
-  restoreRefusal,
-} from '../../../src/operations/backup/restore-checks.ts'
+import { lossOnMembers, originNote, restoreRefusal } from '../../../src/operations/backup/restore-checks.ts'
 import { commonLauncher } from '../../../src/operations/install/detect-options.ts'
 import { tlsRefusal } from '../../../src/operations/install/generate.ts'
 import { configNameRefusal, hostsRefusal, platformRefusal } from '../../../src/operations/install/host-refusals.ts'
