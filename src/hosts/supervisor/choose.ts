@@ -19,8 +19,10 @@ const isAtRest = ({ activeState }: Unit): boolean => activeState === 'inactive' 
  * Explains why a survey has not seen the server, or returns undefined if it has. A server that responds without a
  * process is unseen, because the surveyed files may belong to a stopped installation beside it.
  */
-export function whyUnseen({ state, process, files }: Survey, responds: boolean): string | undefined {
-  if (state === 'unknown') return `${ONLY_ROOT} see its process`
+export function whyUnseen({ state, process, files, callerUid }: Survey, responds: boolean): string | undefined {
+  if (state === 'unknown') {
+    return callerUid === 0 ? "its process is not known among the host's servers" : `${ONLY_ROOT} see its process`
+  }
   if (process !== undefined) return undefined
   if (responds) {
     return 'it responds, but its host has no such process: it may be embedded in another program, or in a container'

@@ -60,6 +60,7 @@ test.each([
   ['a stopped installation beside an embedded server', { state: 'absent', files: { config: {} } }, true, /embedded/],
   ['a host without the server', { state: 'absent', files: {} }, false, /no such server/],
   ['hidden processes', { state: 'unknown', files: { config: {} } }, false, /only root can see/],
+  ['root beside another server', { state: 'unknown', files: {}, callerUid: 0 }, false, /not known among/],
 ])('the survey of %s', (_, survey, responds, why) => {
   expect(whyUnseen(survey, responds)).toEqual(why && expect.stringMatching(why))
 })
