@@ -109,6 +109,6 @@ function refusedLeader(path: Path, currentState: CurrentState): Refusal | undefi
   const why = `server ${leader} is the leader and would be ${cause}: the leadership handover disconnects its clients and this request`
   return refuse(
     'leader',
-    `${why}. Restart it first with zkops roll restart so that another member leads, or pass --accept leader`,
+    `${why}. Restart it first with "zkops roll restart --member ${leader}" so that another member leads, or pass --accept leader`,
   )
 }
