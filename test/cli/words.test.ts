@@ -59,6 +59,7 @@ test.each([
   ['--endpoints=http://a:2181,http://b:2181 endpoint status -w table', 'ensemble status --connect a:2181,b:2181'],
   ['member list -w json', 'ensemble status --json'],
   ['znode getacl /a', 'znode stat /a --acl-only'],
+  ['acl add /a sasl:app:r', 'znode setacl /a --add sasl:app:r'],
   ['znode delete -v 3 /a -y', 'znode rm --if-version 3 /a --execute'],
   ['znode deleteall /a', 'znode rm /a --recursive'],
   ['set /a v 3', 'znode set /a v --if-version=3'],

@@ -55,7 +55,7 @@ export const WORDS: readonly Row[] = [
   ['ls2', 'znode ls --stat'],
   ['get, cat, read, getData', 'znode get'],
   ['stat, exists, describe', 'znode stat'],
-  ['getAcl', 'znode stat --acl-only'],
+  ['getAcl, acl get', 'znode stat --acl-only'],
   ['sync', 'znode stat --sync'],
   ['tree', 'znode tree'],
   ['find', 'znode find'],
@@ -78,6 +78,8 @@ export const WORDS: readonly Row[] = [
   ['rm, delete, del, rmdir', 'znode rm'],
   ['deleteall, rmr', 'znode rm --recursive'],
   ['setAcl, set-acl, acl set', 'znode setacl'],
+  ['acl add', 'znode setacl {1} --add {2}'],
+  ['acl remove', 'znode setacl {1} --remove {2}'],
   ['import', 'znode import'],
   ['undo', 'znode undo'],
   ['cli, zkCli, repl, console', 'shell'],
@@ -144,6 +146,7 @@ export const WORDS: readonly Row[] = [
   ],
   ['start-foreground, print-cmd', advise('zkops does not replace the launcher', 'zkServer.sh {word} {args}')],
   ['srst, crst, stmk', advise('zkops sends only the four-letter commands that read', 'echo {word} | nc {host} {port}')],
+  ['bundle', advise('a diagnosis collects the bundle', 'zkops diagnose --collect --save bundle.tar.gz {target}')],
   ['cron', advise('monitoring uses "zkops health check --changes"', 'zkops help monitoring')],
 ]
 
