@@ -4,7 +4,7 @@ import type { Site } from './operator-site.ts'
 
 const COMPARE = /zkops data doctor.* on the files of each\. Start the one with the highest zxid first/
 const START =
-  /^On the host of server (\d+), run "(?:sudo )?zkops data doctor [^"]+" and the repair that it proposes\. Start/
+  /^On the host of server (\d+), run "(?:sudo )?zkops data doctor[^"]*" and the repair that it proposes\. Start/
 
 /** The flags with which zkops says that it would reach the other hosts. */
 export const wayToTheRest = (output: string): string | undefined =>

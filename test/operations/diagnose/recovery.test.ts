@@ -172,6 +172,13 @@ test('without exec, each step on a host has its condition', () => {
   )
 })
 
+test('a step on a host invents no path of zoo.cfg', () => {
+  const target = { given: { connect: 'zk2:2181' }, servers: [] }
+  const byHand = { collected: undefined, hosts: [], listed: undefined, target }
+  expect(recoveryOf([DOWN, LEADER, FOLLOWER], undefined, byHand)[0].manual).toContain('run "zkops data doctor" and')
+  expect(recoveryOf(...SPLIT, byHand)[2].manual).toMatch(/data repair ZOO_CFG .* Replace ZOO_CFG with the path/)
+})
+
 test('without exec, the order of the starts is decided before any of them', () => {
   const target = { given: { connect: 'zk2:2181' }, servers: [] }
   const byHand = { collected: undefined, hosts: [], listed: undefined, target }

@@ -76,17 +76,23 @@ export function memberStep(action: keyof typeof ACTIONS, member: MemberFacts, wh
   const isFromSavedBundle = savedFlags !== undefined && target === undefined
   if (isFromSavedBundle) return ensembleStep(`data repair --member ${id}${flags}`, why, evidence)
 
-  const files = quoted(configPathOf(member, evidence))
-  const text = onHost
-    .replaceAll('FILES', () => files)
-    .replace(' PEERS', () => (target ? selectingFlags(target) : ' --connect LEADER:PORT'))
+  const text = withConfig(onHost, configPathOf(member, evidence)).replace(' PEERS', () =>
+    target ? selectingFlags(target) : ' --connect LEADER:PORT',
+  )
   return { why, manual: `On ${hostOf(member)}, ${text}.`, byHandOn: name }
 }
 
+/** Without a path, a command finds the server of its host. With --connect it does not, so the operator has to add one. */
+function withConfig(instruction: string, config: string | undefined): string {
+  if (config !== undefined) return instruction.replaceAll('FILES', () => quoted(config))
+  if (!instruction.includes('PEERS')) return instruction.replaceAll(' FILES', '')
+  return `${instruction.replaceAll('FILES', 'ZOO_CFG')}. Replace ZOO_CFG with the path of the server's zoo.cfg`
+}
+
 /** A member whose host was not read is taken to be installed like one whose host was. */
-function configPathOf({ logged }: MemberFacts, { servers, collected }: Evidence): string {
+function configPathOf({ logged }: MemberFacts, { servers, collected }: Evidence): string | undefined {
   const models = collected === undefined ? [logged] : [logged, ...servers]
-  return models.map((server) => server?.config).find((path) => path?.startsWith('/')) ?? 'zoo.cfg'
+  return models.map((server) => server?.config).find((path) => path?.startsWith('/')) ?? undefined
 }
 
 export const startStep = ({ id }: MemberFacts): Step => ({
