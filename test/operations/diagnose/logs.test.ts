@@ -3,7 +3,8 @@ import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { logNameOf } from '../../../src/operations/diagnose/logs/file-listing.ts'
+import { logNameOf } from '../../../src/operations/diagnose/collect/log-patterns.ts'
+import { NOT_SERVER_LOGS } from '../../../src/operations/diagnose/collect/log-sources.ts'
 import { fileSources } from '../../../src/operations/diagnose/logs/files.ts'
 import { lineParser } from '../../../src/operations/diagnose/logs/lines.ts'
 import { isSecondary } from '../../../src/operations/diagnose/logs/member-log.ts'
@@ -131,6 +132,7 @@ describe('real files', { tags: ['slow'] }, () => {
 
   function logIn(cwd) {
     const list = fileSources({
+      excluded: NOT_SERVER_LOGS,
       executor: { id: 1, host: 'localhost', exec: null },
       patterns: [`${cwd}/z*`],
       certain: new Set(),

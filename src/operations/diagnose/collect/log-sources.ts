@@ -35,20 +35,28 @@ const MAX_SOURCES = 100
 
 /** Returns shell patterns of absolute paths, `owned:UID:PATTERN` for the files of that user or root, and `journal:UNIT`. */
 export function logSources(survey: Survey): readonly string[] {
-  const { openLogs, redirections } = outputsOf(survey)
-  const declaredDirectories = logDirectories(survey).map(escapeGlob)
-  const patterns = [
-    ...[...openLogs, ...redirections].flatMap((path) => withRotations(escapeGlob(path))),
-    ...appenderFiles(survey).flatMap(withRotations),
-    ...declaredDirectories.flatMap((directory) =>
-      logsIn(directory, /kafka|confluent/.test(directory) ? ZOOKEEPER_LOGS : ALL_LOGS),
-    ),
-    // The open files of a running server are reliable, whereas guesses could match another server's logs on the host.
-    ...(openLogs.length > 0 ? [] : guessedPatterns(survey)),
-  ]
-  const paths = patterns.filter((pattern) => /^(owned:\d+:)?\//.test(pattern) && !/[\0\n$]/.test(pattern))
+  // The open files of a running server are reliable, so nothing needs to be guessed.
+  const guesses = outputsOf(survey).openLogs.length > 0 ? [] : guessedPatterns(survey).filter(isUsable)
+  const paths = [...declaredPatterns(survey), ...guesses]
   return [...new Set([...unitsOf(survey).map((unit) => `journal:${unit}`), ...paths])].slice(0, MAX_SOURCES)
 }
+
+/** The files that receive the output of the server, with their rotations. */
+export function openPatterns(survey: Survey): readonly string[] {
+  const { openLogs, redirections } = outputsOf(survey)
+  return [...openLogs, ...redirections].flatMap((path) => withRotations(escapeGlob(path))).filter(isUsable)
+}
+
+/** The places that the server's process, launcher and logging configuration name. */
+export function declaredPatterns(survey: Survey): readonly string[] {
+  const inDirectories = logDirectories(survey)
+    .map(escapeGlob)
+    .flatMap((directory) => logsIn(directory, /kafka|confluent/.test(directory) ? ZOOKEEPER_LOGS : ALL_LOGS))
+  const patterns = [...openPatterns(survey), ...appenderFiles(survey).flatMap(withRotations), ...inDirectories]
+  return [...new Set(patterns.filter(isUsable))].slice(0, MAX_SOURCES)
+}
+
+const isUsable = (pattern: string): boolean => /^(owned:\d+:)?\//.test(pattern) && !/[\0\n$]/.test(pattern)
 
 /** The files and units that the server is known to write to. Any other source was found by its name alone. */
 export function certainSources(survey: Survey): ReadonlySet<string> {

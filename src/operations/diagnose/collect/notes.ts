@@ -24,6 +24,7 @@ const REMEDIES: ReadonlyMap<ProblemKind, string> = new Map([
   ['denied', NEEDS_ROOT],
   ['log-disk-full', 'Free space on that disk. Faults since it filled up were not logged.'],
   ['log-owner', "Make the server's user the owner of the file. The server opens it at its next start."],
+  ['log-shared', 'If only this server writes that log, set logs in zkops.yaml (zkops help collect).'],
   ['no-exec', NEEDS_HOSTS],
   ['forbidden', POD_PERMISSIONS],
   ['quoting', 'For ssh, use "exec: ssh {host}" or "exec: ssh {host} sudo -n sh -c {command}".'],
@@ -62,7 +63,9 @@ function problemNote(problem: CollectionProblem, collected: CollectedMember): Fi
   }
 
   // diagnose.not-running already says why a stopped container cannot be entered.
-  const severity = platform?.state === 'down' && problem.execFailed ? 'info' : 'warning'
+  const isExplained = platform?.state === 'down' && problem.execFailed
+  const isDispensable = problem.kind === 'log-shared' && answered && collected.logs.length > 0
+  const severity = isExplained || isDispensable ? 'info' : 'warning'
   const remedy = REMEDIES.get(problem.kind) ?? platform?.remedy
   return collectFinding('diagnose.not-collected', severity, message, { member, remedy })
 }

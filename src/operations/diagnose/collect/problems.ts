@@ -13,6 +13,7 @@ export type ProblemKind =
   | 'no-record'
   | 'log-disk-full'
   | 'log-owner'
+  | 'log-shared'
   | 'log-limit'
   | 'log-cut-off'
   | 'other'

@@ -8,8 +8,9 @@ import { capture, type Limits } from '../../../net/remote/capture.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { cutOffProblem, outputKind } from './failures.ts'
 import { hiddenSource, logOf, rawLog, readErrors, skippedFile } from './log-sections.ts'
-import { certainSources, logSources, NOT_SERVER_LOGS } from './log-sources.ts'
+import { certainSources } from './log-sources.ts'
 import { isOnlyFromSystemd, ownRecords } from './own-records.ts'
+import { CONTAINER, type OwnSources, ownSources } from './own-sources.ts'
 import type { CollectionProblem } from './problems.ts'
 import { unwritableLogs } from './unwritable-logs.ts'
 
@@ -46,7 +47,6 @@ export const NO_LOGS: RawLogs = { logs: [], problems: [], isFound: false }
 
 /** The limit for the whole output of the script, in multiples of the limit for one log. */
 const OUTPUT_LIMIT_FACTOR = 6
-const CONTAINER = 'container'
 /** The default log file name. An empty or old file has no content by which it could be recognized. */
 const STOCK_NAME = /\/zookeeper(?:-[^/]+-server-[^/]+)?\.log$/
 /** A pod that never restarted has no previous log. The error of `exec` explains a container that has never run. */
@@ -85,11 +85,6 @@ export function loggingContainer(server: TargetServer): ReturnType<typeof contai
   return isSelected ? containerOf(server) : undefined
 }
 
-/** The file patterns and journals in the inventory, or else those that the survey suggests. */
-export function sourcesOnHost(server: TargetServer, survey: Survey): readonly string[] {
-  return server.logs?.filter((source) => source !== CONTAINER) ?? logSources(survey)
-}
-
 /** Between the starts of a crash loop, kubectl prints the same log with and without --previous. */
 function withoutRepeatedOutput(logs: readonly RawLog[]): readonly RawLog[] {
   return logs.filter((log, i) => log.name !== 'container.log' || log.text !== logs[i - 1]?.text)
@@ -110,9 +105,9 @@ async function readContainerLog(
 }
 
 async function readOnHost(server: TargetServer, survey: Survey, request: LogRequest): Promise<RawLogs> {
-  const sources = sourcesOnHost(server, survey)
-  if (sources.length === 0) return NO_LOGS
-  const { sections, failure } = await runLogsScript(server, survey, sources, request)
+  const own = await ownSources(server, survey, request)
+  if (own.sources.length === 0) return { ...NO_LOGS, problems: own.problems }
+  const { sections, failure } = await runLogsScript(server, survey, own, request)
 
   // A source that was only guessed may be shared with other programs, whose records are removed.
   const serverSources = certainSources(survey)
@@ -132,7 +127,13 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
   const hasUnreadLog = sections.some(({ kind, detail }) => kind === 'exists' && !wasRead(detail))
   return {
     logs,
-    problems: [...skippedFiles, ...readFailures, ...scriptFailures, ...unwritableLogs(sections, survey, isServerLog)],
+    problems: [
+      ...own.problems,
+      ...skippedFiles,
+      ...readFailures,
+      ...scriptFailures,
+      ...unwritableLogs(sections, survey, isServerLog),
+    ],
     hidden: sections.flatMap(hiddenSource),
     isFound: logs.some(({ text }) => !isOnlyFromSystemd(text)) || hasUnreadLog,
   }
@@ -141,13 +142,13 @@ async function readOnHost(server: TargetServer, survey: Survey, request: LogRequ
 function runLogsScript(
   server: TargetServer,
   survey: Survey,
-  sources: readonly string[],
+  { sources, excluded }: OwnSources,
   request: LogRequest,
 ): ReturnType<typeof runScript> {
   const sinceOnMemberMs = request.sinceMs + (survey.clock?.minMs ?? 0)
   const sinceSeconds = Math.max(0, Math.floor(sinceOnMemberMs / 1000))
   const includesLatestLog = survey.state === 'running' ? 'no' : 'yes'
-  const args = [String(sinceSeconds), includesLatestLog, String(request.logBytes), NOT_SERVER_LOGS, ...sources]
+  const args = [String(sinceSeconds), includesLatestLog, String(request.logBytes), excluded, ...sources]
   const options = { ...request, args, maxBytes: OUTPUT_LIMIT_FACTOR * request.logBytes, name: 'exec' }
   return runScript(server, packagedScript('logs'), options)
 }

@@ -6,8 +6,8 @@
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { parseLine } from '../../../serverlog/layout.ts'
 import { groupBy } from '../../../support/group.ts'
+import { COMPRESSED, logNameOf } from '../collect/log-patterns.ts'
 import { UNREAD } from '../collect/log-sections.ts'
-import { NOT_SERVER_LOGS } from '../collect/log-sources.ts'
 import type { FileOptions } from './files.ts'
 import { DeniedSource } from './source.ts'
 
@@ -23,28 +23,15 @@ export interface LogFile {
   readonly head: string
 }
 
-const COMPRESSED = /\.(gz|bz2|xz|zst|zip)$/
-
-/** As in zookeeper-2026-01-02.log. */
-const DATE_BEFORE_EXTENSION = /[._-]20\d\d[\d._-]*(?=\.(log|out)[^/]*$)/
-
-/** As in zookeeper.log.1 and messages-20260102. */
-const ROTATION_SUFFIX = /(?<=\.(log|out|err))[._-][^/]*$|[._-]\d[\d._-]*$/
-
 /** The size, the device and inode, the modification time in seconds, "x" with the first bytes, and the path. */
 const FILE_HEADER = /^(\d+) (\S+) (\d+) x(\w*) (.*)/
 
-/** The name that a log and all its rotations have in common. */
-export function logNameOf(path: string): string {
-  return path.replace(COMPRESSED, '').replace(DATE_BEFORE_EXTENSION, '').replace(ROTATION_SUFFIX, '')
-}
-
 /** The files are sorted oldest first. */
 export async function listFiles(
-  { executor, patterns, signal, onProblem, onDenied }: FileOptions,
+  { executor, patterns, excluded, signal, onProblem, onDenied }: FileOptions,
   sinceSeconds: number,
 ): Promise<{ nowSeconds: number; files: LogFile[] }> {
-  const args = ['list', String(sinceSeconds), NOT_SERVER_LOGS, ...patterns]
+  const args = ['list', String(sinceSeconds), excluded, ...patterns]
   const { sections, failure } = await runScript(executor, packagedScript('log-stream'), { signal, args, name: 'exec' })
   if (failure !== undefined) throw failure
 

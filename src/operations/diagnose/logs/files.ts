@@ -9,7 +9,8 @@ import { lastLines } from '../../../net/remote/run.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { getOrInsert, groupBy } from '../../../support/group.ts'
-import { type LogFile, listFiles, logNameOf, oldestFirst, withoutCopies } from './file-listing.ts'
+import { logNameOf } from '../collect/log-patterns.ts'
+import { type LogFile, listFiles, oldestFirst, withoutCopies } from './file-listing.ts'
 import { type DeniedSource, LineBuffer, type LogSource, type Window } from './source.ts'
 
 /** How far the file that starts with `head` has been read. `lines` holds its incomplete last line. */
@@ -24,6 +25,8 @@ type PendingRead = readonly [LogFile, Position]
 export interface FileOptions {
   readonly executor: Executor
   readonly patterns: readonly string[]
+  /** An extended regular expression for the paths to skip. */
+  readonly excluded: string
   /** The paths that the server is known to write to. */
   readonly certain: ReadonlySet<string>
   /** The last line of a followed file may still be incomplete. */

@@ -44,17 +44,19 @@ export async function streamLogs(options: LogsOptions): Promise<void> {
     (text: string): void =>
       options.onProblem(`server ${id}: ${redactLog(text, secrets)}`)
 
-  const logs = new Map<number, MemberLog>()
+  const openings: Promise<[number, MemberLog]>[] = []
   for (const member of members) {
     const { server, survey, problem, hasAccess } = member
     // A stopped container has no survey, but its log can still be read from the platform.
     const isReadable = hasAccess && (survey !== undefined || containerOf(server) !== undefined)
     if (isReadable) {
-      logs.set(server.id, memberLog(member, { ...options, secrets, onProblem: problemReporter(server.id) }))
+      const opening = memberLog(member, { ...options, secrets, onProblem: problemReporter(server.id) })
+      openings.push(opening.then((log) => [server.id, log]))
     } else {
       problemReporter(server.id)(problem?.message ?? 'the host was not reached')
     }
   }
+  const logs = new Map(await Promise.all(openings))
   if (logs.size === 0) throw new ZkopsError('server.refused', 'cannot reach the host of any member')
 
   const reportDenials = (id: number, log: MemberLog): void => {

@@ -4,13 +4,14 @@ import { getOrInsert, groupBy } from '../../../support/group.ts'
 import { timeZoneOf } from '../../../support/time-zone.ts'
 import { certainSources } from '../collect/log-sources.ts'
 import { type SurveyedMember, zoneOf } from '../collect/member.ts'
-import { loggingContainer, sourcesOnHost } from '../collect/read-logs.ts'
+import { JOURNAL, type OwnSources, ownSources } from '../collect/own-sources.ts'
+import { loggingContainer } from '../collect/read-logs.ts'
 import { containerSource } from './container.ts'
 import { fileSources } from './files.ts'
 import { journalSource } from './journal.ts'
 import type { Batches, Level, LineContext } from './lines.ts'
 import { firstCopies, mergeByTime } from './merge.ts'
-import type { DeniedSource, LogSource, Window } from './source.ts'
+import { DeniedSource, type LogSource, type Window } from './source.ts'
 import { lastOf, type ReaderOptions, reportUnreadable, SourceReader } from './source-reader.ts'
 
 export interface Selection extends Window {
@@ -40,12 +41,12 @@ export interface MemberLog {
   takeDenials(): readonly { readonly message: string; readonly isSecondary: boolean }[]
 }
 
-const JOURNAL = 'journal:'
 /** Two files that get the same lines are written within this time of each other. */
 const SAME_WRITE_MS = 60_000
 
-export function memberLog(member: SurveyedMember, options: MemberLogOptions): MemberLog {
-  return new MergedLog(member, options)
+export async function memberLog(member: SurveyedMember, options: MemberLogOptions): Promise<MemberLog> {
+  const { server, survey } = member
+  return new MergedLog(member, survey && (await ownSources(server, survey, { signal: options.signal })), options)
 }
 
 class MergedLog implements MemberLog {
@@ -53,6 +54,7 @@ class MergedLog implements MemberLog {
   /** By file or message. Null once the denial has been taken. */
   readonly #denials = new Map<string, DeniedSource | null>()
   readonly #member: SurveyedMember
+  readonly #own: OwnSources | undefined
   readonly #options: ReaderOptions
   readonly #context: LineContext
   readonly #sources: MemberSources
@@ -61,13 +63,15 @@ class MergedLog implements MemberLog {
   /** The logs that have records only before the period. */
   #quietLogs: readonly LogSource[] = []
 
-  constructor(member: SurveyedMember, options: MemberLogOptions) {
+  constructor(member: SurveyedMember, own: OwnSources | undefined, options: MemberLogOptions) {
     const { server, survey } = member
     const zoneName = survey === undefined ? null : zoneOf(survey, Date.now())
     this.#member = member
+    this.#own = own
     this.#options = { ...options, onDenied: (denial) => this.#addDenial(denial) }
     this.#context = { member: server.id, zone: timeZoneOf(zoneName ?? 'UTC')!, secrets: options.secrets }
-    this.#sources = sourcesOf(member, this.#options)
+    this.#sources = sourcesOf(member, own, this.#options)
+    for (const { message } of own?.problems ?? []) this.#addDenial(new DeniedSource(message))
   }
 
   sourceNames(): readonly string[] {
@@ -117,7 +121,7 @@ class MergedLog implements MemberLog {
 
   /** A quiet period must not look like a missing log, so the sources are searched again without the period. */
   async #addQuietSources(): Promise<void> {
-    const probe = new MergedLog(this.#member, { ...this.#options, sinceMs: undefined, lines: 0 })
+    const probe = new MergedLog(this.#member, this.#own, { ...this.#options, sinceMs: undefined, lines: 0 })
     await lastOf(probe.past(), 0)
     for (const source of probe.#activeSources) this.#activeSources.add(source)
     this.#quietLogs = probe.#logsWithRecords()
@@ -158,16 +162,20 @@ interface MemberSources {
   readonly listFiles: () => Promise<readonly LogSource[]>
 }
 
-function sourcesOf({ server, survey }: SurveyedMember, options: ReaderOptions): MemberSources {
+function sourcesOf(
+  { server, survey }: SurveyedMember,
+  own: OwnSources | undefined,
+  options: ReaderOptions,
+): MemberSources {
   const { signal } = options
   const container = loggingContainer(server)
-  const hostSources = survey === undefined ? [] : sourcesOnHost(server, survey)
+  const { sources: hostSources = [], excluded = '' } = own ?? {}
   const certain = survey === undefined ? new Set<string>() : certainSources(survey)
   const units = hostSources.filter((source) => source.startsWith(JOURNAL)).map((source) => source.slice(JOURNAL.length))
   const patterns = hostSources.filter((source) => !source.startsWith(JOURNAL))
   const journals = units.map((unit) => journalSource(server, unit, certain.has(`journalctl -u ${unit}`), signal))
   return {
     collectors: container === undefined ? journals : [...journals, containerSource(container, signal)],
-    listFiles: fileSources({ ...options, executor: server, patterns, certain }),
+    listFiles: fileSources({ ...options, executor: server, patterns, excluded, certain }),
   }
 }

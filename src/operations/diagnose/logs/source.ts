@@ -24,9 +24,9 @@ export interface LogSource {
   hasEarlier(): boolean
 }
 
-/** A source that the caller may not read. Whether that matters depends on the member's other sources. */
+/** A source that the caller may not read, or whose server is unknown. Whether that matters depends on the member's other sources. */
 export class DeniedSource extends ZkopsError {
-  /** Undefined for a journal. */
+  /** Undefined unless it is a file that may not be read. */
   readonly log: Pick<LogSource, 'name' | 'modifiedMs' | 'fileId'> | undefined
 
   constructor(message: string, log?: DeniedSource['log']) {
