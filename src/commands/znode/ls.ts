@@ -13,7 +13,7 @@ import type { TreeSource } from '../../znodes/source.ts'
 export default class ZnodeLs extends ZkopsCommand {
   static override summary = 'List the children of a znode on a running ensemble.'
   static override description =
-    "Read from one server, which may be slightly behind the leader unless you pass --sync. A warning is printed first if the list may exceed the clients' jute.maxbuffer. --long sends one request per child, and --json also reads the ACLs. Read-only."
+    "Read from one server, which may be slightly behind the leader unless you pass --sync. A warning is printed first if the list may exceed the clients' jute.maxbuffer. --long also reads each child, and --json its ACL. Read-only."
   static override examples = [
     example('List the children of the root.'),
     example('Show type, size and version, through one address.', '/app --long -c zk1'),
