@@ -83,7 +83,8 @@ if [ -n "$stopped" ]; then find_services thorough; else servers=$(list_servers);
 if [ -d /run/systemd/system ]; then show_states "${service_names:-$(idle_units)}"; fi
 for unit in ${service_names:-}; do section unit "$unit" "$(fact "$unit" config)"; done
 printf "%s\n" "$servers" | while read -r running file; do [ -z "$running" ] || describe process "$file" "$running"; done
-[ -n "$stopped" ] || exit 0
-{ service_configs; printf "%s\n" "${container_config:-}"; } | describe_all service
-usual_configs | describe_all usual
-printf "%s\n" "$given" | describe_all given
+if [ -n "$stopped" ]; then
+  { service_configs; printf "%s\n" "${container_config:-}"; } | describe_all service
+  usual_configs | describe_all usual
+  printf "%s\n" "$given" | describe_all given
+fi

@@ -6,9 +6,10 @@ import { packagedScript, runScript, type ScriptResult } from '../../net/remote/s
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { ServerSelector } from '../../support/host-address.ts'
-import { candidatesIn, hasDoubtfulProcess, selectedIn } from './choose.ts'
-import { confirmPeer } from './confirm-peer.ts'
+import { candidatesIn, isSettledByProcesses } from './choose.ts'
+import { confirmPeer, hasList } from './confirm-peer.ts'
 import type { Reach, Search, Way } from './model.ts'
+import { NEARBY_PLACES } from './nearby.ts'
 import { type FoundServer, type HostReport, parseReport } from './report.ts'
 
 /** Longer than the time limits of systemctl and of the launchers in installation.sh. */
@@ -23,13 +24,15 @@ const OFF = ''
 
 const discoverScript = (): string => `${packagedScript('unmounted')}\n${packagedScript('discover')}`
 
+const hostScript = (): string => `${discoverScript()}\nplaces='${NEARBY_PLACES.join(' ')}'\n${packagedScript('nearby')}`
+
 /** Creates an executor for a host whose server is not known yet, so the id and the paths are placeholders. */
 export function executorOf({ exec, host, pod }: Way): Executor {
   return { id: 0, host, pod: pod ?? null, exec, zone: null, dataDir: null, dataLogDir: null, config: null }
 }
 
 /**
- * Lists the running servers first. A second, slower run adds the stopped ones if a unit is down, if `isEnough` rejects
+ * Lists the running servers and the nearby files first. A slower run adds all installations if a unit is down, if `isEnough` rejects
  * that report, or if the search is thorough. A failure of `exec` is returned, and not thrown.
  */
 async function listServers(
@@ -46,7 +49,7 @@ async function listServers(
     timeoutMs: number,
   ): Promise<HostReport | ZkopsError> => {
     const options = { name: way.name, signal: search.signal, timeoutMs, args: [listsStopped, ON, config] }
-    return parseScriptResult(await runScript(executor, `${library}\n${discoverScript()}`, options))
+    return parseScriptResult(await runScript(executor, `${library}\n${hostScript()}`, options))
   }
   const runningReport = await runDiscovery(packagedScript('processes'), OFF, execTimeoutMs(search.timeoutMs))
   if (runningReport instanceof ZkopsError) return runningReport
@@ -81,12 +84,8 @@ async function askContainer(executor: Executor, name: string, search: Search): P
 
 /** Asks the host that an address names. Throws `server.refused` if it cannot be reached. */
 export async function askNamed(way: Way, search: Search, selector: ServerSelector = {}): Promise<HostReport> {
-  const report = await listServers(
-    way,
-    search,
-    (runningReport) => selectedIn(runningReport, selector).length > 0 && !hasDoubtfulProcess(runningReport),
-    selector.config,
-  )
+  const isEnough = (runningReport: HostReport): boolean => isSettledByProcesses(runningReport, selector)
+  const report = await listServers(way, search, isEnough, selector.config)
   if (!(report instanceof ZkopsError)) return report
   const hint = report.hint ?? way.hint
   throw new ZkopsError('server.refused', report.message, { hint, cause: report })
@@ -95,11 +94,14 @@ export async function askNamed(way: Way, search: Search, selector: ServerSelecto
 /** `confirmPeer` returns the server, or else its objection. */
 const isConfirmed = (result: FoundServer | string): result is FoundServer => typeof result !== 'string'
 
-/** Looks for member `id` of the ensemble of `namedServer`. */
+/** Looks for member `id` of the ensemble of `namedServer`, also at the path that the zoo.cfg of that server has. */
 export async function askPeer(id: number, way: Way, namedServer: FoundServer, search: Search): Promise<Reach> {
-  const report = await listServers(way, search, (runningReport) =>
-    isConfirmed(confirmPeer(id, runningReport, namedServer)),
-  )
+  const showsRunningPeer = (runningReport: HostReport): boolean => {
+    const peer = confirmPeer(id, runningReport, namedServer)
+    // A server without a list may be a standalone neighbour of the stopped member.
+    return isConfirmed(peer) && peer.process !== undefined && hasList(peer)
+  }
+  const report = await listServers(way, search, showsRunningPeer, namedServer.config)
   if (report instanceof ZkopsError) return { kind: 'silent', way, why: report.message }
   const serverOrObjection = confirmPeer(id, report, namedServer)
   if (isConfirmed(serverOrObjection)) return { kind: 'confirmed', way, server: serverOrObjection, report }

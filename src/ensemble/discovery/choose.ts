@@ -1,6 +1,5 @@
 /* Decides which server of a host is meant. Pure. */
 
-import { posix } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
 import {
   bareAddress,
@@ -10,16 +9,11 @@ import {
   serverSelectorOf,
 } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { withClientPort } from './client-port.ts'
+import { clientPortsOf, withClientPort } from './client-port.ts'
 import { formOneEnsemble } from './confirm-peer.ts'
 import type { Sighted } from './member-id.ts'
-import { distinctServers, type FoundServer, type HostReport, outsideContainers } from './report.ts'
-
-/** A sandbox is never selected implicitly. Its server runs with the logback.xml beside server.N/zoo.cfg. */
-function isSandbox({ config, settings }: FoundServer): boolean {
-  const logging = settings?.flags.get('logback.configurationFile')?.value
-  return /\/server\.\d+\/zoo\.cfg$/.test(config) && logging === `${posix.dirname(config)}/logback.xml`
-}
+import { neighboursOf } from './neighbours.ts'
+import { distinctServers, type FoundServer, type HostReport, isSandbox, outsideContainers } from './report.ts'
 
 /** A server whose directories have the wrong owner still counts if a service has its zoo.cfg. */
 function isLookalike({ cannotWriteData, realConfig }: FoundServer, { servers }: HostReport): boolean {
@@ -27,11 +21,12 @@ function isLookalike({ cannotWriteData, realConfig }: FoundServer, { servers }: 
   return cannotWriteData === true && !isInstalled
 }
 
-/** Whether only the search for installations can tell a server from a lookalike. */
-export const hasDoubtfulProcess = (report: HostReport): boolean =>
-  outsideContainers(report).some(({ cannotWriteData }) => cannotWriteData)
-
-export const configOf = (address: HostAddress): string | undefined => ('config' in address ? address.config : undefined)
+/** Whether the search for installations is needless. Only it can judge a lookalike, or find the unit of a stopped server. */
+export function isSettledByProcesses(report: HostReport, selector: ServerSelector): boolean {
+  const candidates = selectedIn(report, selector)
+  const hasDoubtfulProcess = outsideContainers(report).some(({ cannotWriteData }) => cannotWriteData)
+  return candidates.length > 0 && candidates.every(({ process }) => process !== undefined) && !hasDoubtfulProcess
+}
 
 /**
  * The servers that may be meant: the one with the given zoo.cfg, or else those that run and those that should. An
@@ -39,12 +34,27 @@ export const configOf = (address: HostAddress): string | undefined => ('config' 
  * which installation was in use, so all that may have been are candidates.
  */
 export function candidatesIn(report: HostReport, config?: string): readonly FoundServer[] {
+  if (config !== undefined) return candidatesWithConfig(outsideContainers(report), config)
+  const evidentServers = evidentServersIn(report)
+  const servers = [...evidentServers, ...neighboursOf(evidentServers, report).certain]
+  return servers.length > 0 ? servers : unusedServersIn(report)
+}
+
+/** The configurations that may belong to a further stopped server. They are never chosen, but the user is told. */
+function possibleNeighbours(report: HostReport, address: HostAddress): readonly string[] {
+  const { config, clientPort } = serverSelectorOf(address)
+  if (config !== undefined || clientPort !== undefined) return []
+  const candidates = candidatesIn(report)
+  return candidates.length === 0 ? [] : neighboursOf(candidates, report).possible.map((server) => server.config)
+}
+
+/** The servers that a process or a unit proves. If none runs, those in the usual places that may have been used. */
+function evidentServersIn(report: HostReport): readonly FoundServer[] {
   const hostServers = outsideContainers(report)
-  if (config !== undefined) return candidatesWithConfig(hostServers, config)
   const runningServers = hostServers.filter(
     (server) => server.process !== undefined && !isSandbox(server) && !isLookalike(server, report),
   )
-  if (runningServers.length === 0) return stoppedCandidates(report)
+  if (runningServers.length === 0) return installedServersIn(report).filter(mayHaveBeenUsed)
 
   const expectedServers = hostServers.filter((server) => shouldRun(server, report))
   const downServers = distinctServers([...runningServers, ...expectedServers]).filter(({ process }) => !process)
@@ -53,7 +63,11 @@ export function candidatesIn(report: HostReport, config?: string): readonly Foun
 
 /** The candidates for an address. A server with another client port than the selected one is never among them. */
 export function selectedIn(report: HostReport, { config, clientPort }: ServerSelector): readonly FoundServer[] {
-  return candidatesIn(clientPort === undefined ? report : withClientPort(report, clientPort), config)
+  if (clientPort === undefined) return candidatesIn(report, config)
+  const portReport = withClientPort(report, clientPort)
+  const candidates = candidatesIn(portReport, config)
+  // The port shows that a server was in use, even if its data is gone.
+  return candidates.length > 0 ? candidates : neighboursOf([], portReport).possible
 }
 
 /** Whether the server has an enabled or failed unit, and has data that may be unreadable or unmounted. */
@@ -69,17 +83,17 @@ function candidatesWithConfig(servers: readonly FoundServer[], config: string): 
   return firstEntry === undefined ? [] : [firstEntry]
 }
 
-function stoppedCandidates(report: HostReport): readonly FoundServer[] {
-  const stoppedServers = distinctServers(
-    outsideContainers(report).filter(({ process, unread }) => process === undefined && unread?.status !== 'missing'),
-  )
-  const usedServers = stoppedServers.filter(mayHaveBeenUsed)
-  if (usedServers.length > 0) return usedServers
+function installedServersIn(report: HostReport): readonly FoundServer[] {
+  const isInstalled = ({ origin, unread }: FoundServer): boolean =>
+    origin !== 'process' && origin !== 'nearby' && unread?.status !== 'missing'
+  return distinctServers(outsideContainers(report).filter(isInstalled))
+}
 
+function unusedServersIn(report: HostReport): readonly FoundServer[] {
   // If a server runs in a container here, an unused zoo.cfg on the host is not what the user means.
   if (report.servers.some(({ container }) => container !== undefined)) return []
   // Kafka and Pulsar bring a configuration of another name to hosts that never run ZooKeeper.
-  return stoppedServers.filter(({ config }) => config.endsWith('.cfg'))
+  return installedServersIn(report).filter(({ config }) => config.endsWith('.cfg'))
 }
 
 /** Whether the server has a service or data, or has unreadable files that may hide its data. */
@@ -103,6 +117,12 @@ export function needsConfigPath({ server, report }: Sighted): boolean {
 export const placeOf = (address: HostAddress): string =>
   address.scheme === 'local' ? 'on this host' : `at ${hostAddressText(address)}`
 
+/** Continues the description of the chosen server. Empty if no other is possible. */
+export function neighbourNote(report: HostReport, address: HostAddress): string {
+  const configs = possibleNeighbours(report, address)
+  return configs.length === 0 ? '' : `; ${configs.join(' and ')} may belong to a stopped server`
+}
+
 export interface Choice {
   /** Undefined if the host shows no server at all. */
   readonly server: FoundServer | undefined
@@ -115,11 +135,11 @@ export interface Choice {
 
 /** Throws `usage` if the host has servers of several ensembles, or only those of containers. */
 export function chooseServer(report: HostReport, address: HostAddress): Choice {
-  const config = configOf(address)
+  const { config } = serverSelectorOf(address)
   const candidates = selectedIn(report, serverSelectorOf(address))
   if (candidates.length === 1) return { server: candidates[0] }
   if (candidates.length > 1) {
-    const ambiguity = severalServers(candidates, address)
+    const ambiguity = severalServers(candidates, report, address)
     if (!formOneEnsemble(candidates, report)) throw ambiguity
     // The same member is chosen whichever of them run, so that every command reads the same server list.
     return { server: candidates.toSorted((a, b) => a.myid! - b.myid!)[0], ambiguity }
@@ -136,16 +156,23 @@ export function chooseServer(report: HostReport, address: HostAddress): Choice {
   })
 }
 
-function severalServers(servers: readonly FoundServer[], address: HostAddress): ZkopsError {
-  const lines = servers.map(({ config, myid, process }) => {
+function severalServers(servers: readonly FoundServer[], report: HostReport, address: HostAddress): ZkopsError {
+  const lines = servers.map((server) => {
+    const { config, myid, process } = server
     const state = process === undefined ? 'stopped' : `process ${process.pid}`
     const selected = hostAddressText({ ...address, config } as HostAddress)
     const flag = config === '' ? '--sudo, to see its zoo.cfg' : `--connect ${quoted(selected)}`
-    return `  ${flag}  (${myid === undefined ? '' : `server ${myid}, `}${state})`
+    const id = myid === undefined ? [] : [`server ${myid}`]
+    const ports = clientPortsOf({ server, report }).map((port) => `port ${port}`)
+    return `  ${flag}  (${[...id, state, ...ports].join(', ')})`
   })
+  if (servers.some(({ origin }) => origin === 'nearby')) {
+    lines.push('If a stopped server is no longer in use, rename its zoo.cfg to zoo.cfg.retired.')
+  }
   const orConfig = address.scheme === 'local' ? ', or its zoo.cfg with --config' : ''
   return new ZkopsError('usage', `there are ${servers.length} servers ${placeOf(address)}`, {
     hint: [`Pass one of these${orConfig}:`, ...lines].join('\n'),
+    hasExample: true,
   })
 }
 

@@ -1,19 +1,37 @@
 /* Selects the servers of a host by the client port in their configuration. Pure. */
 
+import type { ServerLine } from '../../config/ensemble.ts'
 import { memberDefaults } from '../../config/inventory/from-config.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { memberIdOf, type Sighted } from './member-id.ts'
 import { type HostReport, outsideContainers } from './report.ts'
 
+export interface Listener {
+  readonly host: string
+  readonly port: number
+}
+
+const ANY_HOST = '0.0.0.0'
+
+export function ownEntryOf(sighted: Sighted): ServerLine | undefined {
+  const id = memberIdOf(sighted)
+  return id === undefined ? undefined : sighted.server.settings?.ensemble.servers.get(BigInt(id))
+}
+
 /** The plaintext and TLS ports, from zoo.cfg and from the server's own entry. */
-export function clientPortsOf(sighted: Sighted): readonly number[] {
+export function clientListenersOf(sighted: Sighted): readonly Listener[] {
   const { settings } = sighted.server
   if (settings === undefined) return []
-  const id = memberIdOf(sighted)
-  const entry = id === undefined ? undefined : settings.ensemble.servers.get(BigInt(id))
-  const { clientPort, secure } = memberDefaults(settings)
-  return [entry?.client?.port ?? clientPort, entry?.secureClient?.port ?? secure].filter((port) => port !== null)
+  const entry = ownEntryOf(sighted)
+  const { clientHost, clientPort, secure } = memberDefaults(settings)
+  const listeners = [
+    entry?.client ?? { host: clientHost, port: clientPort },
+    entry?.secureClient ?? { host: clientHost, port: secure },
+  ]
+  return listeners.flatMap(({ host, port }) => (port === null ? [] : { host: host ?? ANY_HOST, port }))
 }
+
+export const clientPortsOf = (sighted: Sighted): readonly number[] => clientListenersOf(sighted).map(({ port }) => port)
 
 /** The servers of containers stay in the report, because a published port need not be the one in their zoo.cfg. */
 export function withClientPort(report: HostReport, port: number): HostReport {

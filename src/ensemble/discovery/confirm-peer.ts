@@ -16,7 +16,7 @@ export function confirmPeer(id: number, report: HostReport, namedServer: FoundSe
   return peer ?? objections[0] ?? 'has no ZooKeeper server'
 }
 
-const hasList = ({ settings }: FoundServer): boolean => Boolean(settings?.ensemble.servers.size)
+export const hasList = ({ settings }: FoundServer): boolean => Boolean(settings?.ensemble.servers.size)
 
 /** Whether these servers of one host have different ids, and each is listed and confirmed by all the others. */
 export function formOneEnsemble(servers: readonly FoundServer[], report: HostReport): boolean {

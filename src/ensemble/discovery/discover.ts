@@ -52,7 +52,7 @@ export async function selectThisHost(options: Options, address: HostAddress = LO
   const { server, report, ambiguity } = await peekAtThisHost(options, address)
   if (server !== undefined) {
     reportChosenTarget({
-      description: describeLocal({ server, report, ambiguity }),
+      description: describeLocal({ server, report, ambiguity }, address),
       isImplicit: true,
       lacksRoot: !report.isRoot,
       widerAddress: widerAddressOf({ server, report }, address),

@@ -1,4 +1,4 @@
-/* The running servers of this machine, as discover.sh reports them. Starting a shell would slow down `zkops status`. */
+/* The running servers and nearby files of this machine, as discover.sh reports them. Starting a shell would slow down `zkops status`. */
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { dirname, resolve } from 'node:path'
@@ -8,17 +8,20 @@ import { type LocalProcess, localServers } from '../../datadir/installation/proc
 import { statOf } from '../../datadir/resolve/stores.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
 import { directoryLine } from './lookalike.ts'
+import { type NearbyConfig, nearbyConfigs } from './nearby.ts'
 import { type HostReport, parseReport, type ReportSection } from './report.ts'
 
 const section = (kind: string, detail = '', body = ''): ReportSection => ({ kind, detail, body })
 
 /** Unlike the script, this does not resolve the members' names. */
 export function localReport(): HostReport {
+  const servers = localServers()
   return parseReport([
     section('host', hostname()),
     placementOf(process.pid),
     ...(existsSync('/proc/1/cmdline') ? [] : [section('hidden')]),
-    ...localServers().flatMap(describe),
+    ...servers.flatMap(describeProcess),
+    ...nearbyConfigs(servers).flatMap(describeNearby),
   ])
 }
 
@@ -37,7 +40,17 @@ function ownersOf(root: string): ReportSection {
   return section('owners', '', directories.map(directoryLine).join(''))
 }
 
-function describe({ pid, words, cwd, config = '' }: LocalProcess): readonly ReportSection[] {
+function describeProcess({ pid, words, cwd, config = '' }: LocalProcess): readonly ReportSection[] {
+  const command = Buffer.from(words.join('\n')).toString('latin1')
+  const head = [section('server', 'process'), section('process', String(pid), command), placementOf(pid)]
+  return [...head, ...describeFiles(config, cwd)]
+}
+
+function describeNearby({ config, anchor }: NearbyConfig): readonly ReportSection[] {
+  return [section('server', 'nearby'), section('anchor', String(anchor ?? '')), ...describeFiles(config, undefined)]
+}
+
+function describeFiles(config: string, cwd: string | undefined): readonly ReportSection[] {
   const file = fileSection('config', config)
   const entries = lastEntries(parseProperties(Buffer.from(file.body, 'latin1')))
 
@@ -51,8 +64,7 @@ function describe({ pid, words, cwd, config = '' }: LocalProcess): readonly Repo
   }
   const dynamic = locate('dynamicConfigFile')
   const dataDir = locate('dataDir')
-  const command = Buffer.from(words.join('\n')).toString('latin1')
-  const sections = [section('server', 'process'), section('process', String(pid), command), placementOf(pid), file]
+  const sections = [file]
   if (dynamic !== undefined) sections.push(fileSection('dynamic', dynamic))
   if (dataDir !== undefined) sections.push(fileSection('myid', `${dataDir}/myid`))
   if (dataDir !== undefined && existsSync(`${dataDir}/version-2`)) sections.push(section('data'))

@@ -7,7 +7,7 @@ import { reportChosenTarget } from '../../support/chosen-target.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { bareAddress, type HostAddress, hostAddressText, serverSelectorOf } from '../../support/host-address.ts'
 import { isPlainHost } from '../network/script.ts'
-import { type Choice, chooseServer, placeOf, unreadError } from './choose.ts'
+import { type Choice, candidatesIn, chooseServer, neighbourNote, placeOf, unreadError } from './choose.ts'
 import { unknownPortError } from './client-port.ts'
 import { memberIdOf } from './member-id.ts'
 import type { Confirmed, Discovery, FoundMember, Reach, Way } from './model.ts'
@@ -34,7 +34,14 @@ export function noServerError(address: HostAddress, report: HostReport): ZkopsEr
 /** Announces the target, and selects the server in `report` that the address names. Throws `usage` and `input.*`. */
 export function namedServer(address: HostAddress, way: Way, report: HostReport): NamedServer {
   const lacksRoot = address.scheme === 'ssh' && !report.isRoot
-  reportChosenTarget({ description: hostAddressText(address), isImplicit: false, lacksRoot })
+  const note = neighbourNote(report, address)
+  const candidates = candidatesIn(report)
+  // The address leaves a choice if its host may have another server.
+  const isImplicit = note !== '' && candidates.length === 1
+  const description = isImplicit
+    ? `the server of ${candidates[0]!.config} ${placeOf(address)}${note}`
+    : hostAddressText(address)
+  reportChosenTarget({ description, isImplicit, lacksRoot })
   const { server, ambiguity } = chooseServer(report, address)
   if (server === undefined) throw noServerError(address, report)
   // A pod or container is addressed as one member.

@@ -13,6 +13,7 @@
  *   owners                     the output of ls -ldn for a process's dataDir or dataLogDir, and for its version-2
  *   data                       its dataDir has a version-2
  *   unmounted                  it has none, and its volume is not mounted
+ *   anchor PID                 the server beside whose zoo.cfg nearby.sh has found it
  */
 import { isIP } from 'node:net'
 import { posix } from 'node:path'
@@ -29,8 +30,10 @@ import { cannotWriteData } from './lookalike.ts'
 export type ReportSection = Pick<Section, 'kind' | 'detail' | 'body'>
 
 export interface FoundServer {
-  /** What has led to it: its process, a unit or init script, one of the usual places, or the address. */
-  readonly origin: 'process' | 'service' | 'usual' | 'given'
+  /** What has led to it: its process, a unit or init script, one of the usual places, the address, or nearby.ts. */
+  readonly origin: 'process' | 'service' | 'usual' | 'given' | 'nearby'
+  /** The pid of the server beside whose zoo.cfg it was found. */
+  readonly anchor?: number | undefined
   /** Empty if the process names it relative to a directory that the caller may not see. */
   readonly config: string
   readonly realConfig: string
@@ -62,6 +65,8 @@ export interface HostReport {
   readonly hidesProcesses: boolean
   /** The units that are enabled or have failed, and do not run. Only the search for stopped servers finds `config`. */
   readonly downUnits: readonly { readonly name: string; readonly config: string | undefined }[]
+  /** The configurations of all units, whatever their state. Only the search for stopped servers finds them. */
+  readonly unitConfigs: readonly string[]
   /** A configuration appears once for each way in which it was found. */
   readonly servers: readonly FoundServer[]
 }
@@ -75,6 +80,12 @@ export function distinctServers(servers: readonly FoundServer[]): readonly Found
   return [...byData.values()].map(([first]) => first!)
 }
 
+/** A sandbox is never selected implicitly. Its server runs with the logback.xml beside server.N/zoo.cfg. */
+export function isSandbox({ config, settings }: FoundServer): boolean {
+  const logging = settings?.flags.get('logback.configurationFile')?.value
+  return /\/server\.\d+\/zoo\.cfg$/.test(config) && logging === `${posix.dirname(config)}/logback.xml`
+}
+
 const sectionOf = (sections: readonly ReportSection[], wanted: string): ReportSection | undefined =>
   sections.find(({ kind }) => kind === wanted)
 
@@ -83,6 +94,8 @@ export function parseReport(sections: readonly ReportSection[]): HostReport {
   const head = sections.slice(0, starts[0])
   const host = sectionOf(head, 'host')
   const placement = sectionOf(head, 'placement')?.body ?? ''
+  const servers = starts.map((start, i) => serverOf(sections.slice(start, starts[i + 1]), placement))
+  const unitNames = head.flatMap(({ kind, detail }) => (kind === 'unit' ? (/^\S+\.service/.exec(detail) ?? []) : []))
   return {
     hostname: host?.detail ?? '',
     addresses: host?.body.match(/\S+/g) ?? [],
@@ -92,8 +105,23 @@ export function parseReport(sections: readonly ReportSection[]): HostReport {
       name,
       config: configOfUnit(head, name),
     })),
-    servers: starts.map((start, i) => serverOf(sections.slice(start, starts[i + 1]), placement)),
+    unitConfigs: unitNames.flatMap((name) => configOfUnit(head, name) ?? []),
+    servers: [...servers.filter(({ origin }) => origin !== 'nearby'), ...nearbyServers(servers)],
   }
+}
+
+/**
+ * Drops the nearby files that configure no server, and those beside a process that is not a server of this host. A copy
+ * usually has a longer path than its original, and is put after it.
+ */
+function nearbyServers(servers: readonly FoundServer[]): readonly FoundServer[] {
+  const anchors = servers
+    .filter((server) => server.container === undefined && !server.cannotWriteData && !isSandbox(server))
+    .map(({ process }) => process?.pid)
+  return servers
+    .filter(({ origin, dataDir, unread }) => origin === 'nearby' && (dataDir !== undefined || unread !== undefined))
+    .filter(({ anchor }) => anchor === undefined || anchors.includes(anchor))
+    .toSorted((a, b) => a.config.length - b.config.length)
 }
 
 function configOfUnit(head: readonly ReportSection[], name: string): string | undefined {
@@ -116,6 +144,7 @@ function serverOf(sections: readonly ReportSection[], ownPlacement: string): Fou
   const listings = sections.filter(({ kind }) => kind === 'owners').map(({ body }) => body)
   return {
     origin: origin as FoundServer['origin'],
+    anchor: Number(sectionOf(sections, 'anchor')?.detail) || undefined,
     config: withoutBinDetour(config.path),
     realConfig: realConfig || config.path,
     process: process === undefined ? undefined : { pid: Number(process.detail), uid: uidIn(placement) },

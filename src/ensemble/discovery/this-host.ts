@@ -9,7 +9,15 @@ import { addressesOf } from '../../net/lookup.ts'
 import { type HostAddress, serverSelectorOf } from '../../support/host-address.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { addressForAllHosts } from '../all-hosts.ts'
-import { type Choice, candidatesIn, chooseServer, hasDoubtfulProcess, selectedIn, unreadError } from './choose.ts'
+import {
+  type Choice,
+  candidatesIn,
+  chooseServer,
+  isSettledByProcesses,
+  neighbourNote,
+  selectedIn,
+  unreadError,
+} from './choose.ts'
 import { confirmPeer } from './confirm-peer.ts'
 import { localDownUnits } from './down-units.ts'
 import { localReport } from './local-report.ts'
@@ -38,14 +46,10 @@ const wayToThisHost = ({ sudo }: Search): Way => ({
 export async function askThisHost(address: HostAddress, search: Search): Promise<ThisHost> {
   const selector = serverSelectorOf(address)
   let report = localReport()
-  const runningServers = selectedIn(report, selector)
   const isIdentified = (server: FoundServer): boolean => memberIdOf({ server, report }) !== undefined
-  const isLocalReportEnough =
-    runningServers.length > 0 && runningServers.every(isIdentified) && !search.sudo && !search.isThorough
-  const needsScript =
-    !isLocalReportEnough ||
-    hasDoubtfulProcess(report) ||
-    (selector.config === undefined && (await localDownUnits()).length > 0)
+  const isConclusive = isSettledByProcesses(report, selector) && selectedIn(report, selector).every(isIdentified)
+  const isLocalReportEnough = isConclusive && !search.sudo && !search.isThorough
+  const needsScript = !isLocalReportEnough || (selector.config === undefined && (await localDownUnits()).length > 0)
   if (needsScript && existsSync('/proc/self')) {
     const { askNamed } = await import('./ask.ts')
     report = await askNamed(wayToThisHost(search), search, selector)
@@ -54,7 +58,7 @@ export async function askThisHost(address: HostAddress, search: Search): Promise
 }
 
 /** Names the chosen server for the user, and says what sudo would add. */
-export function describeLocal({ server, report, ambiguity }: Sighted & Choice): string {
+export function describeLocal({ server, report, ambiguity }: Sighted & Choice, address: HostAddress): string {
   if (ambiguity !== undefined) return `the ${candidatesIn(report).length} members on this host`
   // The id is shown only for a server that has a server list.
   const id = server.settings?.ensemble.servers.size ? memberIdOf({ server, report }) : undefined
@@ -68,7 +72,7 @@ export function describeLocal({ server, report, ambiguity }: Sighted & Choice): 
   const container = report.servers.find((candidate) => candidate.container !== undefined)?.container
   const containerNote = container === undefined ? '' : `, not the one in ${container}`
   const name = id === undefined ? 'the server' : `server ${id}`
-  return `${name} on this host (${details.join(', ')})${containerNote}${sudoNote}`
+  return `${name} on this host (${details.join(', ')})${containerNote}${neighbourNote(report, address)}${sudoNote}`
 }
 
 function hiddenFromUser({ server, report }: Sighted): readonly string[] {
@@ -112,8 +116,10 @@ async function reachPeer({ id, host }: TargetServer, named: NamedServer, search:
   const isBesideNamed = host === listedHostOf(named)
   const isOnThisHost = isBesideNamed || hostKind(host) === 'loopback'
   const peer = confirmPeer(id, report, server)
+  // A nearby file may be the copy of one that only the search for stopped servers finds.
+  const isFound = typeof peer !== 'string' && peer.origin !== 'nearby'
   // The server may be left over from a member that has moved, so its entry must name this host.
-  const isConfirmed = typeof peer !== 'string' && (isOnThisHost || (await resolvesToThisHost(host)))
+  const isConfirmed = isFound && (isOnThisHost || (await resolvesToThisHost(host)))
   if (isConfirmed) return { kind: 'confirmed', way, server: peer, report }
   if (!isBesideNamed) return { kind: 'direct' }
 

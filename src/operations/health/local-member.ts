@@ -7,7 +7,8 @@ import { localReport } from '../../ensemble/discovery/local-report.ts'
 
 /** A port of this machine may be a tunnel or belong to a container, so a server process must be configured for it. */
 export function hasLocalMember({ connect }: Target): boolean {
-  return candidatesIn(localReport()).some(({ settings }) => {
+  return candidatesIn(localReport()).some(({ process, settings }) => {
+    if (process === undefined) return false
     // A server whose configuration cannot be read may have any port.
     if (settings === undefined) return true
     const { clientPort, secure: securePort } = memberDefaults(settings)

@@ -26,8 +26,17 @@ export function planText({ plan, refused, findings }: PlanResult, style: Style, 
   const body = findingsText(listedFindings, style) + planBodyText(plan, countedFindings, style, target)
 
   if (refused !== null) return body + refusalText({ ...refused, why: hideCheckLabels(refused.why) }, style)
-  return plan.steps.length === 0 ? `${body}Nothing to do.\n` : body
+  return plan.steps.length === 0 ? body + idleText(plan, target) : body
 }
+
+/** Names what was examined, because the user may have meant another server. */
+function idleText({ base: { member } }: Plan, target: string | undefined): string {
+  const subject = typeof member === 'number' ? ` for server ${member}` : ''
+  return `Nothing to do${subject}.\n${usingLine(target)}`
+}
+
+const usingLine = (target: string | undefined): string =>
+  target === undefined ? '' : `  using: ${printable(target)}\n`
 
 function needsOwnLine(finding: Finding): boolean {
   const repeatsPlanNote = finding.code === 'roll.data-not-checked' && finding.severity === 'info'
@@ -49,7 +58,7 @@ function planBodyText(plan: Plan, setupFindings: readonly Finding[], style: Styl
   const showsUndo = style.verbose || !plan.undo.startsWith(NOTHING_TO_UNDO)
   return [
     `${style.color.bold(`Plan: ${plan.kind}`)}\n`,
-    target === undefined ? '' : `  using: ${printable(target)}\n`,
+    usingLine(target),
     ...stepLines(plan, style),
     ...noteLines(plan.notes ?? [], setupFindings, style),
     showsLoss ? `  loses: ${loss}\n` : '',

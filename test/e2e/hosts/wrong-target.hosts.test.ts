@@ -79,6 +79,65 @@ describeInFull('the wrong target', () => {
     expect(await solrState()).toBe(stateBefore)
   })
 
+  test('two ensembles without units: a stopped server is not taken for its neighbour', async () => {
+    await using ensemble = await deployEnsemble({ memberZkops: PACKAGE })
+    const operator = operatorShell(ensemble.operator)
+    const host = ensemble.host(2)
+    const member = operatorShell(host)
+    await operator.type('rm zkops.yaml')
+    const routes = [
+      [member, ''],
+      [operator, '-c ssh://zk2 --sudo'],
+    ] as const
+
+    await host.must(`set -e; cp -a /etc/zookeeper /etc/zookeeper.bak; mkdir -p /opt/old/conf /opt/kafka/config /srv/old/version-2
+      sed s,=/var/lib/zookeeper,=/srv/old, ${CONFIG} >/opt/old/conf/zoo.cfg
+      printf 'dataDir=/tmp/zookeeper\\nclientPort=2181\\n' >/opt/kafka/config/zookeeper.properties`)
+    for (const [{ type }, target] of routes) {
+      expect(await type(`zkops ensemble status ${target}`)).not.toMatch(/may belong|zookeeper\.bak|\/opt\//)
+    }
+
+    // The files of the second ensemble are in a directory that only the path of a peer leads to, until they are moved.
+    const launch = (directory: string, verb: string): string =>
+      `runuser -u zookeeper -- env ZOO_LOG_DIR=/srv/b /opt/zookeeper/bin/zkServer.sh --config ${directory} ${verb} >/dev/null 2>&1`
+    for (const id of ensemble.ids) {
+      await ensemble.host(id).must(`set -e; mkdir -p /var/b /srv/b; echo ${id} >/srv/b/myid; chown -R zookeeper: /srv/b
+        sed '/^dataLogDir/d; s,/var/lib/zookeeper,/srv/b,; s/2181/2182/; s/888/889/g' ${CONFIG} >/var/b/zoo.cfg
+        echo admin.enableServer=false >>/var/b/zoo.cfg; cp /etc/zookeeper/log* /var/b; ${launch('/var/b', 'start')}`)
+    }
+    for (const id of ensemble.ids) await serves(ensemble.host(id), '127.0.0.1 2182')
+    await host.must(launch('/var/b', 'stop'))
+    const second = '-c ssh://zk1/var/b/zoo.cfg --sudo'
+    const expectPeer = async (): Promise<void> => {
+      const status = await operator.type(`zkops health check ${second} || :`)
+      expect(status).toContain('health.member-down')
+      expect(status).not.toContain('another ensemble')
+    }
+    await expectPeer()
+
+    await host.must('mv /var/b /etc/zookeeper-b')
+    for (const [{ type }, target] of routes) {
+      for (const line of ['health check', 'data repair --dry-run', 'znode create /app --execute']) {
+        expect(await type(`! zkops ${line} ${target}`)).toMatch(/2 servers.*-b\S+ +\(server 2, stopped, port 2182/s)
+      }
+    }
+    await host.must('mv /etc/zookeeper-b/zoo.cfg /etc/zookeeper-b/zoo.cfg.retired')
+    await member.type('zkops ensemble status')
+    await host.must('mv /etc/zookeeper-b/zoo.cfg.retired /etc/zookeeper-b/zoo.cfg; rm -r /srv/b/*')
+    for (const [{ type }, target] of routes) {
+      const answer = await type(`zkops data repair --dry-run ${target || '--sudo'}`)
+      expect(answer).toMatch(/\/etc\/zookeeper\/zoo\.cfg.*-b\/zoo\.cfg may belong to a stopped server/s)
+      expect(answer).toContain('Nothing to do for server 2')
+    }
+
+    await host.must('mv /etc/zookeeper-b /var/b')
+    await expectPeer()
+    const plan = await operator.type(`zkops data repair --member 2 --remedy data.resync --dry-run ${second} || :`)
+    expect(plan).toContain('/srv/b')
+    expect(plan).not.toMatch(/another ensemble|\/var\/lib\/zookeeper/)
+    for (const id of ensemble.ids) expect(await ensemble.starts(id)).toBe(1)
+  })
+
   test("a copy of a member's host is no member, but a member behind a translated address is", async () => {
     await using ensemble = await deployEnsemble({ memberZkops: PACKAGE })
     const operator = operatorShell(ensemble.operator)

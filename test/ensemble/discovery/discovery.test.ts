@@ -2,7 +2,12 @@
 import { spawnSync } from 'node:child_process'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { chooseServer, needsConfigPath } from '../../../src/ensemble/discovery/choose.ts'
+import {
+  chooseServer,
+  isSettledByProcesses,
+  needsConfigPath,
+  neighbourNote,
+} from '../../../src/ensemble/discovery/choose.ts'
 import { confirmPeer } from '../../../src/ensemble/discovery/confirm-peer.ts'
 import { containerNamed, containersFor } from '../../../src/ensemble/discovery/container-names.ts'
 import { baseOfDiscovery } from '../../../src/ensemble/discovery/inventory.ts'
@@ -221,6 +226,76 @@ describe('the server of a host', () => {
     expect(idOf(listOf('zk1', 'box.example.org', 'zk3'))).toBe(2)
     expect(idOf(listOf('zk1', 'zk2', 'zk3'), ['10.0.0.3'])).toBe(3)
     expect(idOf(listOf('box', 'box', 'zk3'))).toBeUndefined()
+  })
+})
+
+describe('a stopped server without a unit', () => {
+  const B = '/b/zoo.cfg'
+  const OWN_LIST = listOf('zk1', 'box', 'zk3').replaceAll('888', '889')
+  const nearby = (fields = {}) => server({ origin: 'nearby', config: B, port: 2182, list: OWN_LIST, ...fields })
+  const beside = (pid, fields = {}) => [...nearby(fields), section('anchor', String(pid))]
+  const asksForB = hinting('--connect ssh://zk1/b/zoo.cfg  (server 1, stopped, port 2182)')
+
+  test.each([
+    ['a running server', [server(), nearby()]],
+    ['a stopped service', [server({ origin: 'service' }), nearby()]],
+    ['the server that has led to it', [server(), beside(7)]],
+    ['a backup of its own zoo.cfg', [server(), nearby({ config: '/b.bak/zoo.cfg', data: `${B}.data` }), nearby()]],
+  ])('must be told apart from %s', (_, servers) => {
+    const report = host(...servers)
+    expect(() => chooseServer(report, SSH)).toThrow('there are 2 servers')
+    expect(() => chooseServer(report, SSH)).toThrow(asksForB)
+    expect(isSettledByProcesses(report, {})).toBe(false)
+    expect(chooseServer(report, { ...SSH, config: B }).server.config).toBe(B)
+  })
+
+  test('may have the port of its neighbour at another address', () => {
+    const at = (address) => ({ port: 2181, list: `clientPortAddress=${address}` })
+    const report = host(server(at('10.0.0.1')), nearby(at('10.0.1.1')))
+    expect(() => chooseServer(report, SSH)).toThrow('there are 2 servers')
+  })
+
+  test('is preferred to an unused default', () => {
+    const report = host(server({ origin: 'usual', myid: null, list: '' }), nearby())
+    expect([chooseServer(report, SSH).server.config, neighbourNote(report, SSH)]).toEqual([B, ''])
+  })
+
+  describe.each(['process', 'service'])('beside a %s', (origin) => {
+    const own = server({ origin, port: 2281 })
+
+    test.each([
+      ['a copy with the same dataDir', nearby({ data: '/a/zoo.cfg.data' })],
+      ['an older release with the same client port', nearby({ port: 2281 })],
+      ['an older release with the same quorum port', nearby({ list: listOf('zk1', 'zk2', 'zk3') })],
+      ['an unused default', nearby({ port: 2181, list: '', myid: null })],
+      ['a file beside a process that is no server', beside(8)],
+    ])('is not %s', (_, leftover) => {
+      const report = host(own, leftover)
+      expect([chooseServer(report, SSH).server.config, neighbourNote(report, SSH)]).toEqual(['/a/zoo.cfg', ''])
+      expect(isSettledByProcesses(report, {})).toBe(origin === 'process')
+    })
+
+    test.each([{ myid: null }, { myid: null, list: '' }, { status: 'denied' }])('is named with %j', (fields) => {
+      const report = host(own, nearby(fields))
+      expect(chooseServer(report, SSH).server.config).toBe('/a/zoo.cfg')
+      expect(neighbourNote(report, SSH)).toContain(B)
+      expect(neighbourNote(report, { ...SSH, config: '/a/zoo.cfg' })).toBe('')
+    })
+  })
+
+  test.each([1, null])('is selected by its client port, with the myid %s', (myid) => {
+    expect(chooseServer(host(server(), nearby({ myid })), { ...SSH, clientPort: 2182 }).server.config).toBe(B)
+  })
+
+  test('is not one whose unit is disabled', () => {
+    const servers = [server(), nearby({ origin: 'service' }), nearby()]
+    const report = hostWithUnit('UnitFileState=disabled SubState=dead', B, ...servers)
+    expect([chooseServer(report, SSH).server.config, neighbourNote(report, SSH)]).toEqual(['/a/zoo.cfg', ''])
+  })
+
+  test.each([2, null])('is the peer beside a running neighbour with its id, with the myid %s', (myid) => {
+    const [named] = host(nearby()).servers
+    expect(confirmPeer(2, host(server({ myid: 2 }), nearby({ myid })), named)).toMatchObject({ config: B })
   })
 })
 

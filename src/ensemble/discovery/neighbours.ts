@@ -1,0 +1,54 @@
+/* Tells a stopped server without a unit from a leftover, such as a copy, an older release or a default. Pure. */
+
+import { memberDefaults } from '../../config/inventory/from-config.ts'
+import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
+import { hostKind } from '../../config/topology.ts'
+import { clientListenersOf, type Listener, ownEntryOf } from './client-port.ts'
+import { distinctServers, type FoundServer, type HostReport, outsideContainers } from './report.ts'
+
+export interface Neighbours {
+  /** They have their own ports, and their own data. */
+  readonly certain: readonly FoundServer[]
+  /** Their data is gone or was never created, or their ports cannot be compared. */
+  readonly possible: readonly FoundServer[]
+}
+
+/** The stopped servers that could run beside all of `servers`. A leftover has the dataDir or a port of one of them. */
+export function neighboursOf(servers: readonly FoundServer[], report: HostReport): Neighbours {
+  const nearby = outsideContainers(report).filter(({ origin }) => origin === 'nearby')
+  const others = distinctServers([...servers, ...nearby])
+    .filter((other) => !servers.includes(other))
+    .filter((other) => !servers.some((server) => sharePort(server, other, report)))
+    .filter((other) => hasData(other) || !hasDefaultSettings(other))
+
+  const hasKnownPorts = (server: FoundServer): boolean => listenersOf(server, report).length > 0
+  const isCertain = (other: FoundServer): boolean => other.data !== 'none' && [other, ...servers].every(hasKnownPorts)
+  // A unit shows whether a server with data is retired, so the caller has already decided on those.
+  const withoutUnit = others.filter((other) => other.data === 'none' || !hasUnit(other, report))
+  return { certain: withoutUnit.filter(isCertain), possible: withoutUnit.filter((other) => !isCertain(other)) }
+}
+
+const hasData = ({ data }: FoundServer): boolean => data === 'present'
+
+/** Packages bring a standalone server on the default port. */
+function hasDefaultSettings({ settings }: FoundServer): boolean {
+  return settings?.ensemble.servers.size === 0 && memberDefaults(settings).clientPort === DEFAULT_PORTS.client
+}
+
+function hasUnit(server: FoundServer, { servers, unitConfigs }: HostReport): boolean {
+  const withUnit = servers.filter(({ config }) => unitConfigs.includes(config))
+  return withUnit.some((other) => distinctServers([other, server]).length === 1)
+}
+
+function listenersOf(server: FoundServer, report: HostReport): readonly Listener[] {
+  const addresses = ownEntryOf({ server, report })?.addresses ?? []
+  const quorumListeners = addresses.map(({ host, quorumPort }) => ({ host, port: quorumPort }))
+  return [...clientListenersOf({ server, report }), ...quorumListeners]
+}
+
+function sharePort(server: FoundServer, other: FoundServer, report: HostReport): boolean {
+  const collide = (a: Listener, b: Listener): boolean =>
+    a.port === b.port && (a.host === b.host || [a, b].some(({ host }) => hostKind(host) === 'wildcard'))
+  const otherListeners = listenersOf(other, report)
+  return listenersOf(server, report).some((listener) => otherListeners.some((each) => collide(listener, each)))
+}
