@@ -1,12 +1,12 @@
 /* Names a target in plans and prompts. Pure. */
 
 import type { HostSource, TargetServer } from '../config/inventory/target.ts'
-import { hostAddressText } from '../support/host-address.ts'
+import { hostAddressText, serverSelectorOf } from '../support/host-address.ts'
 import { hostPort } from '../support/host-port.ts'
 import type { FoundBase } from './sources.ts'
 
 export interface ShownTarget {
-  /** The name of the ensemble, or else its client addresses. */
+  /** The name of the ensemble, or else its client addresses. It has the port if the address selects a server. */
   readonly name: string
   /** The name, the servers and the source, as in "prod (zk1, zk2, zk3) from ~/.config/zkops/zkops.yaml". */
   readonly text: string
@@ -18,7 +18,17 @@ export function describeTarget(found: FoundBase, home: string): ShownTarget {
   const name = ensemble ?? addresses
   const members = servers.length > 0 ? serversText(servers) : addresses
   const details = ensemble === null ? '' : ` (${members})`
-  return { name, text: `${name}${details}${scope === undefined ? '' : ` in ${scope}`} from ${originOf(found, home)}` }
+  const text = `${name}${details}${scope === undefined ? '' : ` in ${scope}`} from ${originOf(found, home)}`
+  return { name: name + selectedPort(found.base), text }
+}
+
+/** The ensembles of one host have the same name, so prompts add the client port. */
+function selectedPort({ source, servers }: FoundBase['base']): string {
+  if (source.kind !== 'host') return ''
+  const { config, clientPort } = serverSelectorOf(source.address)
+  const ports = config === undefined ? undefined : servers.find(({ id }) => id === source.ownId)?.ports
+  const port = clientPort ?? ports?.client ?? ports?.secure
+  return port == null ? '' : `:${port}`
 }
 
 function serversText(servers: readonly TargetServer[]): string {

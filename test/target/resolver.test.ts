@@ -94,6 +94,15 @@ describe('a plan names', () => {
     const neighbour = { ...two, host: 'zk1', ports: { ...two.ports, client: 2182 } }
     expect(textOf({ servers: [one, neighbour] })).toContain('(zk1:2181, zk1:2182)')
   })
+
+  test.each([
+    [{}, 'prod'],
+    [{ config: '/b/zoo.cfg' }, 'prod:2181'],
+    [{ clientPort: 2182 }, 'prod:2182'],
+  ])('an address with %j as %s in prompts', async (selector, name) => {
+    const source = { kind: 'host', address: { scheme: 'ssh', host: 'zk1', ...selector }, ownId: 1 }
+    expect(describeTarget({ base: { ...(await resolverWith().base({})), source } }, home).name).toBe(name)
+  })
 })
 
 describe('without a path, an inventory', () => {
