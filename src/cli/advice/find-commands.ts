@@ -36,7 +36,7 @@ const WORD_OF_PROSE = /^ [a-z]+(-[a-z]+)*$/
 const SUDO_PREFIX = /(?<![\w-])sudo (\S+ ){0,4}$/
 /** An instruction that begins with the host holds for the rest of its line. */
 const HOST_BEFORE = /(\bOn (its host|the host of )[^\n]*|\brun on \S+: )$/
-const HOST_AFTER = /^"? on (its|that|the server's) host\b/
+const HOST_AFTER = /^"? on (its|that) host\b/
 
 /** Replaces each command. If `rewrite` returns undefined, the command is kept. */
 export function replaceCommands(text: string, rewrite: (command: PrintedCommand) => string | undefined): string {

@@ -47,7 +47,7 @@ const HOST_ADDRESS = /^(ssh|docker|podman|kubectl|local):/
 const FOR_CLIENT_HOST = /^" fails on a client's host/
 /** These precede and follow a command that is run on a member's host. */
 const AFTER_HOST = /(On (its host|the host of)[^\n]*|run on \S+)$/
-const BEFORE_HOST = /^[^"]*"? on (its|that|the server's) host/
+const BEFORE_HOST = /^[^"]*"? on (its|that) host/
 const PLACEHOLDER = /^[A-Z]/
 
 /** A command stands in double quotes, after a colon or a parenthesis, or at the start of a line. */
