@@ -77,6 +77,20 @@ describeInFull('the wrong target', () => {
     await type(`${roll} --inventory saved.yaml`)
     expect(await host.read('/etc/zk/kafka/zoo.cfg')).toContain('maxClientCnxns=7')
     expect(await solrState()).toBe(stateBefore)
+
+    // The command that is printed for a client port finds that server, also after it has stopped.
+    await addInstance(host, 'third', 1, 'clientPort=2182')
+    await serves(host, 'zk1 2182')
+    const operator = operatorShell(ensemble.operator)
+    const refusal = await operator.type('zkops restart --all --accept downtime --settle 1s -c zk1:2182', 2)
+    const [restart] = /zkops roll restart .*/.exec(refusal) ?? expect.fail(refusal)
+    await host.must('systemctl stop zookeeper@third')
+    expect(await operator.type(`${restart.replace('=2182', '=2183')} --execute`, 2)).toContain(
+      'no server with client port 2183',
+    )
+    await operator.type(`${restart} --execute`)
+    await serves(host, 'zk1 2182')
+    expect(await solrState()).toBe(stateBefore)
   })
 
   test('two ensembles without units: a stopped server is not taken for its neighbour', async () => {
