@@ -6,6 +6,8 @@ import { addressOfServer } from '../ensemble/all-hosts.ts'
 import { hostAddressText } from '../support/host-address.ts'
 import type { FoundBase } from './sources.ts'
 
+export { hostAddressHint } from '../ensemble/all-hosts.ts'
+
 export interface Selection {
   readonly source: Target['source']['kind']
   /** The flags that select the target and its login again, each with a leading space. */

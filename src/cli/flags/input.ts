@@ -43,7 +43,7 @@ export const ADDRESS = {
     helpGroup: 'MEMBER',
     async parse(input) {
       if (isHostAddress(input)) return input
-      const { hostAddressHint } = await import('../../ensemble/all-hosts.ts')
+      const { hostAddressHint } = await import('../../target/selection.ts')
       throw new ZkopsError('usage', "a client port gives no access to a member's files", {
         hint: hostAddressHint(input),
       })
