@@ -132,7 +132,8 @@ test.each([
 ])('a refused client certificate is an error, on a mock of a client port (%#)', async (issuers, codes) => {
   const own = issuer.keyStore(LEAF, INTERMEDIATE)
   const options = { key: own, cert: own, ca: issuer.pem(ROOT_CA), requestCert: true, rejectUnauthorized: false }
-  const server = createServer(options)
+  // The query for the other members gets no answer.
+  const server = createServer(options, (socket) => socket.on('error', () => {}).once('data', () => socket.end()))
   server.on('connection', (socket) => {
     server.once('secureConnection', ({ authorized }) => authorized || socket.resetAndDestroy())
   })
