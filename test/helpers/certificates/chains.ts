@@ -1,10 +1,11 @@
 /* Certificate chains with any extensions, and the cases on which zkops and Java must agree. */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { getOrInsert } from '../../../src/support/group.ts'
+import { runOpenssl } from './openssl.ts'
 
 export interface Spec {
   readonly name: string
@@ -62,7 +63,7 @@ export class Issuer implements Disposable {
   }
 
   openssl(...args: readonly string[]): string {
-    return execFileSync('openssl', args, { cwd: this.directory, stdio: 'pipe', encoding: 'utf8' })
+    return runOpenssl(args, this.directory)
   }
 
   private issue(spec: Spec): string {

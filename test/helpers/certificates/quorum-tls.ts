@@ -1,8 +1,8 @@
 /* Certificates for quorum TLS with any dates, usages and issuer, created with openssl. */
-import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { runOpenssl } from './openssl.ts'
 
 export type CertificateDefect = 'expired' | 'not yet valid' | 'no serverAuth' | 'no clientAuth' | 'foreign issuer'
 
@@ -34,7 +34,7 @@ const inDays = (days: number): string =>
 
 export function createOpensslCa(commonName = 'ca'): OpensslCa {
   const cwd = mkdtempSync(join(tmpdir(), 'zkops-authority-'))
-  const openssl = (args: string): unknown => execFileSync('openssl', args.split(' '), { cwd, stdio: 'pipe' })
+  const openssl = (args: string): unknown => runOpenssl(args.split(' '), cwd)
   const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
   writeFileSync(join(cwd, 'config'), CA_CONFIG)
   writeFileSync(join(cwd, 'index'), '')

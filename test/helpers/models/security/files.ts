@@ -1,9 +1,9 @@
 /* Writes the files of a combination. */
-import { execFileSync } from 'node:child_process'
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { getOrInsert } from '../../../../src/support/group.ts'
+import { runOpenssl } from '../../certificates/openssl.ts'
 import { CA_CONFIG } from '../../certificates/quorum-tls.ts'
 import { type Combination, SOUND } from './combination.ts'
 
@@ -152,7 +152,7 @@ export class CombinationFiles {
   }
 
   private openssl(args: string, ...more: string[]): string {
-    return execFileSync('openssl', [...args.split(' '), ...more], { cwd: this.root, stdio: 'pipe', encoding: 'utf8' })
+    return runOpenssl([...args.split(' '), ...more], this.root)
   }
 }
 
