@@ -102,7 +102,7 @@ test('a mutex is released, lost with its session, and broken by another client',
   ])
 })
 
-test('the time without an active NameNode includes the fencing', async () => {
+test('the time without an active NameNode includes the fencing', { tags: ['slow'] }, async () => {
   const failover = (await eventsOf('hdfs', 'hdfs')).find(({ who }) => who === 'west')!
   expect(failover).toMatchObject({ event: 'elected', previous: 'east', cause: 'session-closed' })
   // The driver spent at least 1.5 seconds in each of the two states.

@@ -32,13 +32,17 @@ test.each([false, true])('a large object is an ordinary gzip file (parallel: %s)
   expectStored(sparseBytes(100 * BLOCK_BYTES + 12_345), new Compressor({ parallel })),
 )
 
-test.each([8 << 10, 64 << 10, 4 << 20])("an upload leaves Node's buffer pool of %i bytes intact", async (poolSize) => {
-  const original = Buffer.poolSize
-  onTestFinished(() => {
-    Buffer.poolSize = original
-  })
-  Buffer.poolSize = poolSize
-  const neighbour = Buffer.from('in the pool')
-  await expectStored(sparseBytes(2 * BLOCK_BYTES + 100), new Compressor())
-  expect(neighbour.toString()).toBe('in the pool')
-})
+test.each([8 << 10, 64 << 10, 4 << 20])(
+  "an upload leaves Node's buffer pool of %i bytes intact",
+  { tags: ['slow'] },
+  async (poolSize) => {
+    const original = Buffer.poolSize
+    onTestFinished(() => {
+      Buffer.poolSize = original
+    })
+    Buffer.poolSize = poolSize
+    const neighbour = Buffer.from('in the pool')
+    await expectStored(sparseBytes(2 * BLOCK_BYTES + 100), new Compressor())
+    expect(neighbour.toString()).toBe('in the pool')
+  },
+)

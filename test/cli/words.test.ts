@@ -166,7 +166,7 @@ describe('the table', () => {
     }
   })
 
-  test('leaves the example and every own flag of each command as they are', async () => {
+  test('leaves the example and every own flag of each command as they are', { tags: ['slow'] }, async () => {
     for (const { id, words, examples } of manifestCommands()) {
       const flags = Object.values(commands[id].flags).flatMap(({ name, aliases = [], type }) =>
         [name, ...aliases].map((flag) => `--${flag}${type === 'option' ? ' json' : ''}`),

@@ -151,7 +151,7 @@ describe('beside a zoo.cfg', () => {
     await expect(connect({ ...options, hostCredentials: true })).rejects.toThrow(message)
   })
 
-  test('a login that is not required is only offered', async () => {
+  test('a login that is not required is only offered', { tags: ['slow'] }, async () => {
     const options = install('clientPort=1', `CLIENT_JVMFLAGS=${JAAS}=client.jaas`)
     const targets = new Resolver(search())
     expect((await targets.live(options)).target.sasl).toBeUndefined()

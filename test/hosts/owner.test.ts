@@ -38,15 +38,19 @@ function host(tools: 'usual' | 'no setpriv' | 'BusyBox' = 'usual', setup = '') {
 }
 
 describe.runIf(IS_ROOT && shouldTestWith('busybox'))('root', () => {
-  test.each(['usual', 'no setpriv', 'BusyBox'])('keeps the owner of a file, and creates directories (%s)', (tools) => {
-    const { sh, run } = host(tools)
-    const script = 'echo new | write_file $T/zk/zoo.cfg "" "" 4 && set_directory $T/zk/a/b 4003:4003 750'
-    expect(run(script)).toMatchObject({ status: 0, stderr: '' })
-    expect(sh('stat -c "%u:%g %a" zk/zoo.cfg zk/a/b; cat zk/zoo.cfg; ls -A zk')).toBe(
-      '0:4002 640\n4003:4003 750\nnew\na\nzoo.cfg',
-    )
-    expect(run('as_account "4001 4002" sh -c \'id -u; id -g; echo "$SECRET"\'').stdout).toBe('4001\n4002\n\n')
-  })
+  test.each(['usual', 'no setpriv', 'BusyBox'])(
+    'keeps the owner of a file, and creates directories (%s)',
+    { tags: ['slow'] },
+    (tools) => {
+      const { sh, run } = host(tools)
+      const script = 'echo new | write_file $T/zk/zoo.cfg "" "" 4 && set_directory $T/zk/a/b 4003:4003 750'
+      expect(run(script)).toMatchObject({ status: 0, stderr: '' })
+      expect(sh('stat -c "%u:%g %a" zk/zoo.cfg zk/a/b; cat zk/zoo.cfg; ls -A zk')).toBe(
+        '0:4002 640\n4003:4003 750\nnew\na\nzoo.cfg',
+      )
+      expect(run('as_account "4001 4002" sh -c \'id -u; id -g; echo "$SECRET"\'').stdout).toBe('4001\n4002\n\n')
+    },
+  )
 
   test.each([
     ['link canary/file zk/x', 'echo new | write_file $T/zk/x'],

@@ -99,7 +99,7 @@ function tagsOf(page: string): readonly string[] {
 }
 
 describe.each(Object.entries(PAGES))('%s', (name, page) => {
-  test('is well-formed, self-describing and self-contained', async () => {
+  test('is well-formed, self-describing and self-contained', { tags: ['slow'] }, async () => {
     const text = await page((result) => result)
     const tags = tagsOf(text)
     expect(tags.filter((tag) => tag === 'h1')).toHaveLength(1)

@@ -227,7 +227,7 @@ test.each(KERNELS)('values of 6 MB where servers allow them (%s)', async (_, ker
   expect(tree.counts().valueBytes).toBe(6 << 20)
 })
 
-test('the largest jute.maxbuffer leaves room for a tree', () => {
+test('the largest jute.maxbuffer leaves room for a tree', { tags: ['slow'] }, () => {
   const tree = createTree({ limit: 2 ** 31 - 1 })
   loadFresh(tree)
   expect(tree.counts().nodes).toBe(4)

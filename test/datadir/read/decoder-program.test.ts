@@ -106,7 +106,7 @@ describe('failures are returned as results', () => {
     expect(value).toHaveLength(1 << 20)
   })
 
-  test('tolerates endless output on stderr', async () => {
+  test('tolerates endless output on stderr', { tags: ['slow'] }, async () => {
     expect(await decode('yes oh >&2', '', { timeoutMs: 300 })).toEqual({
       kind: 'program',
       error: 'timed out after 0.3 s',

@@ -107,7 +107,7 @@ describe('lint', () => {
     })
   })
 
-  test('levels, severities, rule numbers and lines', async () => {
+  test('levels, severities, rule numbers and lines', { tags: ['slow'], timeout: 120_000 }, async () => {
     write({ 'zoo.cfg': `${STANDALONE}forceSync=no\nmaxClentCnxns=5\nleaderServes=off\n` })
     const { result } = await json<LintResult>('lint', 'zoo.cfg')
     const of = (code: string) => result.findings.find((finding) => finding.code === `config.${code}`)
@@ -128,7 +128,7 @@ describe('lint', () => {
       expect(remedy, code).toBeTruthy()
       expect((await zkops(['explain', code])).exitCode, code).toBe(0)
     }
-  }, 120_000)
+  })
 
   test('text is grouped by file, and nothing from a file reaches the terminal raw', async () => {
     write({ 'zoo.cfg': `${STANDALONE}ke\u001b[31my=1\nserver.1=\u001b[2J\n` })

@@ -81,7 +81,7 @@ test('snapshot diff compares two snapshots that do not fit in memory', { tags: [
   expect([exitCode, stdout]).toEqual([0, expect.stringContaining('0 added, 0 removed, 0 changed')])
 })
 
-test('snapshot du needs no more memory for a root with very many children', async () => {
+test('snapshot du needs no more memory for a root with very many children', { tags: ['slow'] }, async () => {
   // Node's own memory differs between its releases, so the peak is compared with that for an empty tree.
   const empty = join(folder, 'empty')
   writeFileSync(empty, snapshot(BASE))

@@ -119,7 +119,7 @@ test('every finding that a profile accepts is a lint finding', async () => {
 })
 
 describe('file contents', () => {
-  test.each(PROFILES)('%s has all required settings', async (profile) => {
+  test.each(PROFILES)('%s has all required settings', { tags: ['slow'] }, async (profile) => {
     await generate({ profile })
     const lines = read('1/zoo.cfg').split('\n')
     for (const line of lines) expect(line).toMatch(/^(#.*|[\w.]+=\S.*|)$/)
@@ -141,7 +141,7 @@ describe('file contents', () => {
     expect(read('2/myid')).toBe('2\n')
   })
 
-  test('the output does not depend on the directory or the order of members', async () => {
+  test('the output does not depend on the directory or the order of members', { tags: ['slow'] }, async () => {
     await generate()
     await generate({ output: join(stage, 'other'), servers: [...three].reverse() })
     const files = (readdirSync(join(stage, 'out'), { recursive: true }) as string[]).filter((name) =>
@@ -244,12 +244,18 @@ describe('values', () => {
     ['medium', 8 * GIB, 400e6, 2048],
     ['medium', 8 * GIB, 1000, 1024],
     ['medium', 4 * GIB, 1e9, 3072],
-  ])('%s with %s bytes of memory and %s of data has a heap of %s MiB', async (profile, ramBytes, dataBytes, heap) => {
-    await generate({ profile, facts: { ramBytes, dataBytes } })
-    expect(flags().heapBytes! / 2 ** 20).toBe(heap)
-  })
+  ])(
+    '%s with %s bytes of memory and %s of data has a heap of %s MiB',
+    { tags: ['slow'] },
+    async (profile, ramBytes, dataBytes, heap) => {
+      await generate({ profile, facts: { ramBytes, dataBytes } })
+      expect(flags().heapBytes! / 2 ** 20).toBe(heap)
+    },
+  )
 
-  test('a large tree gets a long initLimit, but an unresponsive leader is still detected', async () => {
+  test('a large tree gets a long initLimit, but an unresponsive leader is still detected', {
+    tags: ['slow'],
+  }, async () => {
     // the example of the formula: a snapshot of 940 MB with 2.8 M znodes takes 29 s, so 43 ticks
     await generate({ facts: { dataBytes: 2.8e6 * 260 } })
     expect(value('initLimit')).toBe('43')
@@ -498,7 +504,7 @@ describe('profiles', () => {
   })
 })
 
-testWith('systemd-analyze')('systemd takes the unit', async () => {
+testWith('systemd-analyze')('systemd takes the unit', { tags: ['slow'] }, async () => {
   const home = join(stage, 'zookeeper')
   mkdirSync(join(home, 'bin'), { recursive: true })
   writeFileSync(join(home, 'bin/zkServer.sh'), '#!/bin/sh\n')
@@ -539,7 +545,7 @@ describe('members of an inventory', () => {
     expect(change.findings.map(({ code }) => code).filter((code) => /domain|voters/.test(code))).toEqual(codes)
   })
 
-  test('keep their directories, ports, roles, groups and release', async () => {
+  test('keep their directories, ports, roles, groups and release', { tags: ['slow'] }, async () => {
     const file = inventory(`ensembles:
   prod:
     zookeeper: '3.8'
@@ -637,7 +643,7 @@ test('3.4 keeps its groups in zoo.cfg', async () => {
   expect(value('group.1')).toBe('1:2:3')
 })
 
-test('the superuser digest is written to private files and never shown', async () => {
+test('the superuser digest is written to private files and never shown', { tags: ['slow'] }, async () => {
   const hash = 'D/InIHSb7yEEbrWz8b9l71RjZJU='
   await generate()
   const generated = await generate({ superuser, extras: ['kubernetes'] })

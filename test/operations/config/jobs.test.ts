@@ -47,7 +47,7 @@ test('every cron file has the recipients', { tags: ['slow'] }, async () => {
   }
 })
 
-test('the recipient in an ejected template is kept unless --mail-to is given', async () => {
+test('the recipient in an ejected template is kept unless --mail-to is given', { tags: ['slow'] }, async () => {
   mkdirSync(join(stage, 'zkops/templates/cron'), { recursive: true })
   writeFileSync(join(stage, 'zkops/templates/cron/zkops-health'), 'MAILTO=ops\n* * * * * zkops zkops health check\n')
   expect(await recipients('cron/zkops-health-orders')).toEqual(['MAILTO=ops'])

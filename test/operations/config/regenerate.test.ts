@@ -120,7 +120,7 @@ describe('Kubernetes', () => {
     expect([again.plan.steps, again.finding('generate.immutable-fields')?.severity]).toEqual([[], 'info'])
   })
 
-  test('an ejected ConfigMap with another layout still gets the steps of an update', async () => {
+  test('an ejected ConfigMap with another layout still gets the steps of an update', { tags: ['slow'] }, async () => {
     const { generate, eject } = regenerator(PODS)
     eject('kubernetes/configmap.yaml', (text) =>
       text.replace('ConfigMap\n', 'Secret\n').replace('\ndata:', '\nstringData:'),

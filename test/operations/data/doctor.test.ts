@@ -305,7 +305,7 @@ describe('losses', () => {
   })
 })
 
-test('a built snapshot is not told to take the old logs back', async () => {
+test('a built snapshot is not told to take the old logs back', { tags: ['slow'] }, async () => {
   const output = join(victim().dir, 'built')
   await zkops(['snapshot', 'build', join(output, '..'), '--at', '0x10', '--output', output, '--execute'])
   const { findings } = await doctor(output, { role: 'standalone' })
@@ -602,7 +602,7 @@ describe('configuration', () => {
     expect(await say()).toMatchObject({ role: 'quorum', outcome: 'serves' })
   })
 
-  test('properties of zoo.cfg and of java.env; directories are relative to the file', async () => {
+  test('properties of zoo.cfg and of java.env; directories are relative to the file', { tags: ['slow'] }, async () => {
     const v = victim()
     for (const name of v.snapshots) rmSync(join(v.version2, name))
     mkdirSync(join(v.dir, 'conf'))

@@ -114,7 +114,7 @@ test('a missing log is shown and reported as a gap', async () => {
   expect(dataLsText(result, PLAIN)).toMatch(/gap +X between 0x28 and 0x4a/)
 })
 
-test('a flipped bit shows with --verify only', async () => {
+test('a flipped bit shows with --verify only', { tags: ['slow'] }, async () => {
   const { data, folder } = stage()
   const file = join(folder, 'log.1')
   const bytes = readFileSync(file)

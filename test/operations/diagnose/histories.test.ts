@@ -113,7 +113,7 @@ test('console output that repeats the log file, and notes beside it, add nothing
   expect([all.events.length, all.servers.length, all.findings]).toEqual([alone.events.length, 1, []])
 })
 
-test('client-supplied text is not used as evidence, and secrets are not quoted', async () => {
+test('client-supplied text is not used as evidence, and secrets are not quoted', { tags: ['slow'] }, async () => {
   const path = line(
     0,
     'Got user-level KeeperException when processing sessionid:0x1 Error Path:/No space left on device Error:NoNode',
@@ -158,7 +158,9 @@ function brokenCopy(name: string, content: string): string {
   return directory
 }
 
-test('the data directory settles the code, with the release and directories from the log', async () => {
+test('the data directory settles the code, with the release and directories from the log', {
+  tags: ['slow'],
+}, async () => {
   const directory = brokenCopy('passed', 'short')
   writeFileSync(join(directory, 'zookeeper.log'), emptyLog)
   const result = await diagnosePaths([join(directory, 'zookeeper.log'), join(directory, 'data')])

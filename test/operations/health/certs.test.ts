@@ -64,7 +64,7 @@ describe('certificates on ports', () => {
   })
   const wanted = () => ({ requestCert: true, rejectUnauthorized: true, ca: readFileSync(pem.ca) })
 
-  test('distinguishes plaintext, silent, closed and unreachable ports', async () => {
+  test('distinguishes plaintext, silent, closed and unreachable ports', { tags: ['slow'] }, async () => {
     using plain = await listening('plain')
     using silent = await listening('silent')
     expect(await shown(plain.port)).toMatchObject({ state: 'plain' })

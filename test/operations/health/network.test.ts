@@ -263,7 +263,7 @@ describe('the probe script', () => {
   })
 })
 
-test('a local handshake distinguishes the states of a port', async () => {
+test('a local handshake distinguishes the states of a port', { tags: ['slow'] }, async () => {
   await using open = await fakeMember({ kind: 'silent' })
   await using deaf = await deafPort()
   const options = { timeoutMs: 5000, signal: SIGNAL }

@@ -100,7 +100,7 @@ describe('agrees with a recount of log dump', () => {
     },
   )
 
-  test('with a filter', async () => {
+  test('with a filter', { tags: ['slow'] }, async () => {
     const place = join(FIXTURES, '3.9.5/standalone/datalog')
     const all = (await dump([place])).records
     const middle = Date.parse(all[Math.floor(all.length / 2)]!.time as string)

@@ -202,7 +202,7 @@ test.each(['leader', 'members/a', 'config', 'status'])('nothing is concluded fro
   expect([result.complete, problemsOf(result)]).toEqual([false, [`warning inspect.unparsable /service/db/${path}`]])
 })
 
-test('no value makes a parser throw', { tags: ['slow'] }, () => {
+test('no value makes a parser throw', () => {
   const keys =
     'conn_url tags version role synchronous_mode pause standby_cluster optime retain_slots leader scheduled_at'
   const objects = fc

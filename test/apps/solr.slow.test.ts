@@ -225,7 +225,7 @@ test.each([
   expect(problemsOf(result)).toEqual([`warning inspect.unparsable ${C}/state.json`])
 })
 
-test('the text lists only the collections with problems if there are thousands', { tags: ['slow'] }, async () => {
+test('the text lists only the collections with problems if there are thousands', async () => {
   const tree = { ...CLUSTER }
   for (let i = 0; i < 4000; i++) {
     const directory = `/collections/c${i}`
@@ -245,7 +245,7 @@ test('the text lists only the collections with problems if there are thousands',
   expect(entries[0].nodes).toBeGreaterThan(20_000)
 })
 
-test('no value makes a parser throw', { tags: ['slow'] }, () => {
+test('no value makes a parser throw', () => {
   const keys = fc.constantFrom(...'c shards replicas node_name state id operation name'.split(' '))
   const { object } = fc.letrec((tie) => ({
     object: fc.dictionary(keys, fc.oneof({ maxDepth: 5 }, fc.jsonValue({ maxDepth: 1 }), tie('object')), {

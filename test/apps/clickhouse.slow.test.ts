@@ -82,7 +82,7 @@ describe('a table', () => {
       { ...mutation(20 * MINUTE), ...queued(2, 20 * MINUTE, 'mutate') },
       ['warning mutation-stalled'],
     ],
-  ])('that %s', { tags: ['slow'] }, async (_, changes, expected) => {
+  ])('that %s', async (_, changes, expected) => {
     const result = await read(table('/t', changes))
     expect(codes(result)).toEqual(expected)
     for (const { code, path } of result.findings) if (code.startsWith('clickhouse.')) expect(path).toBe('/t')
@@ -107,7 +107,7 @@ describe('a table', () => {
     expect(result.findings[0].message).toMatch(/ch-2 \(ch-2.example.org:9000\) .* 2 entries behind, and holds back/)
   })
 
-  test('whose log keeps old entries that every replica has read', { tags: ['slow'] }, async () => {
+  test('whose log keeps old entries that every replica has read', async () => {
     const log = (seconds: number) => ({
       log: { cversion: 10_100 },
       ...numbered('log/log-', 0, 10_100, aged(seconds)),
@@ -269,7 +269,7 @@ describe('a Replicated database', () => {
   })
 })
 
-test('lists only the tables with problems if there are many', { tags: ['slow'] }, async () => {
+test('lists only the tables with problems if there are many', async () => {
   const tables = Array.from({ length: 300 }, (_, i) => table(`/t/${i}x`, i < 70 ? { [`${TWO}/is_active`]: null } : {}))
   const file = writeTree(Object.assign({}, ...tables))
   const { exitCode, stdout } = await zkopsInProcess(['inspect', 'clickhouse', file])
