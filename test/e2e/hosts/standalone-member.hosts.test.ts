@@ -9,7 +9,8 @@ const CONFIG = '/etc/zookeeper/zoo.cfg'
 describeOnHosts('a member that has accepted writes of its own', () => {
   test('rejoins with the tree of the ensemble, and its writes are saved', async () => {
     await using ensemble = await deployEnsemble({ memberZkops: PACKAGE })
-    const id = (await ensemble.leader()) === 3 ? 2 : 3
+    const leader = await ensemble.leader()
+    const id = leader === 3 ? 2 : 3
     const host = ensemble.host(id)
     await host.must(`sed -i.good /^server/d ${CONFIG} && systemctl restart zookeeper`)
     await ensemble.serving()
@@ -20,12 +21,14 @@ describeOnHosts('a member that has accepted writes of its own', () => {
       await ensemble.operator.must(`zkops znode create ${path} --connect zk${member}:2181 --execute`)
 
     await ensemble.writeInventory({ exec: undefined, restart: undefined, stop: undefined, start: undefined })
-    await host.write('zkops.yaml', await ensemble.operator.must('cat zkops.yaml', { user: 'admin' }))
     const { next } = JSON.parse((await ensemble.zkops('health check --json')).stdout)
     const { recovery } = JSON.parse((await ensemble.operator.run(`${next} --json`, { user: 'admin' })).stdout)
     const steps = recovery.map(({ manual }) => manual).join('\n')
     expect(steps).toMatch(/keep it stopped.*server\.N entries.*data\.resync/s)
-    const repair = /"(zkops data repair .*?)"/.exec(steps)![1]!.replace('zoo.cfg', CONFIG)
+    // The member's host has no inventory, so the operator fills in the placeholders.
+    const printed = /"(zkops data repair .*?)"/.exec(steps)![1]!
+    expect(printed).toMatch(/ZOO_CFG.* --connect LEADER:PORT/)
+    const repair = printed.replace('ZOO_CFG', CONFIG).replace('LEADER:PORT', `zk${leader}:2181`)
     await host.must(`systemctl stop zookeeper && mv ${CONFIG}.good ${CONFIG}`)
     const refusal = await host.run(`${repair} --execute`)
     const text = refusal.stdout + refusal.stderr
