@@ -12,6 +12,10 @@ test.each([
     ['zkops doctor --member 2', 'zkops doctor --member 3'],
   ],
   ['Run: sudo chown -R zookeeper /data/version-2/. Then wait.', ['sudo chown -R zookeeper /data/version-2/']],
+  [
+    'Remedies, least data loss first\n  1. sudo env "PATH=$PATH" zkops data repair --remedy log.empty\n     loses: nothing',
+    ['sudo env "PATH=$PATH" zkops data repair --remedy log.empty'],
+  ],
   ['Resume it with "kill -CONT 17".', ['kill -CONT 17']],
   ['Resume it with "kill -CONT PID".', []],
   ['Check the owner ("ls -ld", "findmnt -T").', []],

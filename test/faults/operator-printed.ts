@@ -9,14 +9,18 @@ export interface PrintedCommand {
 }
 
 const PROGRAMS = 'zkops|ssh|chown|chmod|install|mkdir|mv|rm|mount|umount|findmnt|kill|systemctl|journalctl|ss|df|du|ls'
-const START = String.raw`(?:sudo (?:-u \S+ )?)?(?:${PROGRAMS}) `
+const SUDO = String.raw`(?:sudo (?:-u \S+ |env "PATH=\$PATH" )?)?`
+const START = `${SUDO}(?:${PROGRAMS}) `
 const QUOTED = new RegExp(`"(${START}[^"]+)"`, 'g')
-/** Without quotes, a command is an indented line or follows a colon, and ends at a remark or with its sentence. */
-const BARE = new RegExp(String.raw`(?:^ +|\b(?:[Rr]un|[Tt]hen|root)\b[^:"]*: )(${START}.+?)(?: \(.*|\.)?$`, 'g')
-const PLACEHOLDER = /(?<![\w/.-])(?:[A-Z]{2,}|N)(?![\w/=])|<\w+>|…/
+/** Without quotes, a command is an indented or numbered line or follows a colon, and ends at a remark or with its sentence. */
+const BARE = new RegExp(
+  String.raw`(?:^ +(?:\d\. )?|\b(?:[Rr]un|[Tt]hen|root)\b[^:"]*: )(${START}.+?)(?: \(.*|\.)?$`,
+  'g',
+)
+const PLACEHOLDER = /(?<![\w/.$-])(?:[A-Z]{2,}|N)(?![\w/=])|<\w+>|…/
 const CONDITION =
   /\b(?:if|unless)\b.*\b(?:empty|replaced|new|lost|never|no (?:data|disk|volume)|lacks a permission)\b|^Otherwise/i
-const ZKOPS = /^(?:sudo (?:-u \S+ )?)?zkops /
+const ZKOPS = new RegExp(`^${SUDO}zkops `)
 
 /** These programs need a path, a process or a unit. */
 const WITHOUT_OPERAND = /^(?:sudo )?(?!mount -a|ss |df )\S+(?: -\S+)*$/
