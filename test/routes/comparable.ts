@@ -2,7 +2,7 @@
 import type { CliResult } from '../helpers/cli/run.ts'
 import { PARTIAL_EXCEPTIONS } from './commands.ts'
 
-const TARGET_FLAGS = / --(connect \S+|sudo|ensemble \S+|inventory \S+)/g
+const TARGET_FLAGS = / --(sudo|(connect|ensemble|inventory) [^\s"]+)/g
 /** The id of a plan covers local paths and zxids. */
 const PLAN_ID = /sha256:[\da-f]+/g
 /** The cause is in the words of the relay or of the local socket. */
