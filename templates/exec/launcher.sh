@@ -3,15 +3,14 @@
 # Standard input has entries that end with a null byte. NAME=VALUE is a variable of the launcher's environment. A path is
 # followed by a text that the launcher sees in place of that file. The script changes nothing and starts no server.
 #
-#   zkops file PATH           the launcher has read this file, or would if it existed
-#   zkops settings PATH       that file is java.env or zookeeper-env.sh, or the target of such a link
+#   zkops file PATH           the launcher has read a file by this name, or would if it existed
 #   zkops variable NAME=TEXT  flags that Java takes from its environment
 #   zkops config PATH         with pidPath and logDirectory: what zkServer.sh has chosen, even if it prints no command
 # shellcheck disable=SC1090,SC1091,SC2119,SC2120,SC2218,SC2317 # The launcher calls the functions, which replace builtins.
 declare -A zkops_texts
 while IFS= read -r -d "" zkops_entry; do
   case $zkops_entry in
-    /*) IFS= read -r -d "" zkops_text; zkops_texts[$zkops_entry]=$zkops_text ;;
+    /*) IFS= read -r -d "" zkops_text; zkops_texts[$(readlink -m -- "$zkops_entry")]=$zkops_text ;;
     *) export -- "${zkops_entry?}" 2>/dev/null ;;
   esac
 done
@@ -23,8 +22,7 @@ zkops_report() { printf "\nzkops %s %s\n" "$1" "$2" >&4; }
 # Reports the file, and tests whether it has a replacement.
 zkops_replaces() {
   zkops_path=$(readlink -f -- "$1") || return
-  zkops_report file "$zkops_path"
-  [[ $1 != */java.env && $1 != */zookeeper-env.sh ]] || zkops_report settings "$zkops_path"
+  if [[ $1 == /* ]]; then zkops_report file "$1"; else zkops_report file "$PWD/$1"; fi
   [[ ${zkops_texts[$zkops_path]+set} && (-r $1 || ! -e $1) ]]
 }
 function . { if zkops_replaces "$1"; then eval "${zkops_texts[$zkops_path]}"; else builtin . "$@"; fi; }

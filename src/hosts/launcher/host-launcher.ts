@@ -12,11 +12,14 @@ import { isObstacle, NO_EDITS, type Obstacle } from './launcher.ts'
 import { type LauncherHost, MAIN_CLASS, type Program, traceLauncher, tryJava } from './launcher-trace.ts'
 import { readText } from './read-text.ts'
 import { otherReaders } from './readers.ts'
+import { resolveOwnLinks } from './resolve-links.ts'
 import { assignsVariable, commandCarriers, expandedCommand, extendsVariable, type UnitFiles } from './service.ts'
 import { appendToShell } from './text.ts'
 
 /** The files of Debian's package that take new flags. */
 const DEBIAN_FILE = /^\/etc\/default\/zookeeper$|^\/etc\/zookeeper\/.*\/environment$/
+/** The files that zkEnv.sh provides for the operator's settings. */
+const SETTINGS_FILE = /\/(java\.env|zookeeper-env\.sh)$/
 
 /** Throws the failures of `exec`. */
 export async function hostLauncher(
@@ -32,13 +35,15 @@ export async function hostLauncher(
   }
 
   const host: LauncherHost = { program, caller, survey, route, signal }
-  const { command, sourced, settings } = await traceLauncher(host, NO_EDITS)
+  const { command, sourced } = await traceLauncher(host, NO_EDITS)
   if (command === undefined) {
     return `${program.path} does not show its Java command when uid ${caller.account[0]} runs it`
   }
 
+  const paths = await resolveOwnLinks(sourced, route, signal)
+  const settings = paths.filter((_, i) => SETTINGS_FILE.test(sourced[i]!))
   const shellFiles = await Promise.all(
-    sourced.map(async (path): Promise<FlagFile> => {
+    [...new Set(paths)].map(async (path): Promise<FlagFile> => {
       // Any other file is a script of the release, or may be read by other programs too.
       const isOwn = DEBIAN_FILE.test(path) || settings.includes(path)
       return { path, syntax: 'shell', text: await readText(route, path, signal), isOwn }

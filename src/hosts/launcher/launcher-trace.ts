@@ -31,10 +31,8 @@ export interface LauncherHost {
 
 interface LauncherTrace {
   readonly command: JavaCommand | undefined
-  /** The shell files that the launcher reads, in order. */
+  /** The names by which the launcher reads its shell files, in order. No link is resolved. */
   readonly sourced: readonly string[]
-  /** The shell files that zkEnv.sh provides for the operator's settings. */
-  readonly settings: readonly string[]
 }
 
 export const MAIN_CLASS = /org\.apache\.zookeeper\.server\.\S*Main/
@@ -55,7 +53,7 @@ export async function traceLauncher(host: LauncherHost, edits: Texts): Promise<L
   if (variables.EXTRA_ARGS) variables.EXTRA_ARGS = variables.EXTRA_ARGS.replace(DAEMON_OPTION, '')
   if (program.kind === 'java') {
     const command = commandIn([expandedCommand(caller.unit!, edits, variables)], variables)
-    return { command, sourced: [], settings: [] }
+    return { command, sourced: [] }
   }
 
   const words = program.kind === 'kafka' ? [NO_CONFIG] : ['print-cmd', survey.files.config!.path]
@@ -71,7 +69,6 @@ export async function traceLauncher(host: LauncherHost, edits: Texts): Promise<L
   return {
     command: commandIn(lines, exportedVariables),
     sourced: [...new Set(reportedValues('file'))],
-    settings: reportedValues('settings'),
   }
 }
 
