@@ -32,11 +32,15 @@ const DATA_FILE = `(${DATA}|${LOGS})/version-2/[^./][^/]*`
 const LIVE_FILE = `${DATA_FILE}|${DATA}/myid|${CONF}/[^./][^/]*`
 const COPY_DIRECTORIES = `for directory in ${CONF} ${DATA} ${LOGS}; do cp -a $directory $directory.copy; done`
 
-/** Puts Bash code in front of programs. The program itself is `$real`, and runs afterwards. */
+/**
+ * Puts Bash code in front of programs. The program itself is `$real`, and runs afterwards. If it is a script, its text
+ * follows unexecuted, because zkops looks there for the flags that a wrapper of Java adds.
+ */
 async function shim({ host }: World, id: number, programs: readonly string[], code: string): Promise<void> {
   const script = `mkdir -p ${SHIMS}; for name in ${programs.join(' ')}; do
     real=$(command -v $name)
     printf '#!/bin/bash\\nreal=%s\\n%s\\nexec $real "$@"\\n' "$real" "$CODE" >${SHIMS}/$name
+    [ "$(head -c 2 "$real")" != '#!' ] || cat "$real" >>${SHIMS}/$name
     chmod 755 ${SHIMS}/$name
   done`
   await host(id).must(script, { env: { CODE: code } })

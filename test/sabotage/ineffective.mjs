@@ -6,8 +6,8 @@
 //   reconfig   a reconfig request
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import net from 'node:net'
 import { resolve } from 'node:path'
+import { Duplex } from 'node:stream'
 
 const { SABOTAGE_KIND, SABOTAGE_LOG, SABOTAGE_STEP } = process.env
 const { writeFileSync, writeSync } = fs
@@ -174,10 +174,16 @@ function interpose(socket, types) {
 function sabotageRequests(types) {
   const isConnectRequest = (chunk) => chunk instanceof Uint8Array && chunk.length === 49 && chunk[3] === 45
   const proxies = new WeakMap()
-  const { write } = net.Socket.prototype
-  net.Socket.prototype.write = function (chunk, ...rest) {
-    if (!proxies.has(this) && isConnectRequest(chunk)) proxies.set(this, interpose(this, types))
-    return write.call(this, proxies.get(this)?.(chunk) ?? chunk, ...rest)
+  // A relayed connection writes the same bytes again, to a pipe that has no replies.
+  const forwarded = new WeakSet()
+  const { write } = Duplex.prototype
+  Duplex.prototype.write = function (chunk, ...rest) {
+    const isNewSession = !proxies.has(this) && isConnectRequest(chunk) && !forwarded.has(chunk)
+    if (isNewSession) proxies.set(this, interpose(this, types))
+    if (!proxies.has(this)) return write.call(this, chunk, ...rest)
+    const frames = proxies.get(this)(chunk)
+    forwarded.add(frames)
+    return write.call(this, frames, ...rest)
   }
 }
 
