@@ -78,7 +78,7 @@ describeInFull('a change of flags', () => {
     await using ensemble = await deployLayout('ansible')
     const witness = await startWitness(ensemble.network, [1, 2, 3])
     const heaps = () => Promise.all(ensemble.ids.map((id) => heapOf(ensemble.host(id))))
-    await operatorShell(ensemble.operator).killedAfter('roll config --heap 60m --settle 100ms', 'arrived incomplete')
+    await operatorShell(ensemble.operator).killedAfter('roll config --heap 60m --settle 100ms', 'write_file [^ ]*/etc/')
     await roll(ensemble, 'resume --execute')
     expect(await heaps()).toEqual(Array(3).fill('-Xms60m -Xmx60m'))
 
@@ -98,6 +98,8 @@ describeInFull('a change of flags', () => {
     expect(await checksums(ensemble.host(1))).toBe(files)
 
     await ensemble.stop(2)
+    await ensemble.leader(1, 3)
+    await ensemble.serving(1, 3)
     await roll(ensemble, `config --heap 256m --unset-jvm-flag ${SITE_FLAG} --settle 100ms --execute`)
     expect(await heaps()).toEqual(Array(3).fill('-Xms256m -Xmx256m'))
     expect(await witness.writes(60_000)).toBe(true)

@@ -131,7 +131,7 @@ describeInFull('a restore is refused before the stop', () => {
     await ensemble.writeInventory({ start: 'false' })
     const restored = await type(RESTORE, 6)
     expect(restored).toContain('its old files are copied')
-    expect(await type('zkops data repair --member 1 --dry-run')).toMatch(/"zkops backup restore" .* is unfinished/)
+    expect(await type('zkops data repair --member 1 --dry-run')).toMatch(/"zkops backup restore\b.* is unfinished/)
     await ensemble.writeInventory()
     await type(RESTORE)
     expect(await value()).toBe('good')

@@ -91,7 +91,7 @@ describeInFull('a server that was started by hand', () => {
     await ensemble.stop(1)
     host.spawn('exec runuser -u zoo -- /srv/apache-zookeeper-bin/bin/zkServer.sh start-foreground')
     await ensemble.serving()
-    expect(await output(ensemble, `${RESTART} --execute`, 2)).toMatch(/child of runuser.*Set restart/)
+    expect(await output(ensemble, `${RESTART} --execute`, 2)).toMatch(/child of runuser.*set restart/)
     expect(await ensemble.mode(1)).toBeDefined()
   })
 })
@@ -143,7 +143,7 @@ describeInFull('a unit', () => {
     await host.must('mv /root/environment /etc/sysconfig/zookeeper')
 
     await ensemble.writeInventory({ exec: 'ssh {host}' })
-    expect(await output(ensemble, `${RESTART} --execute`, 2)).toContain('Set restart')
+    expect(await output(ensemble, `${RESTART} --execute`, 2)).toMatch(/only root can see its process.*run as root/)
     await host.must("sed -i '/^admin/s|ALL$|/usr/bin/systemctl stop zookeeper|' /etc/sudoers")
     await ensemble.writeInventory({
       exec: 'ssh {host}',

@@ -103,7 +103,7 @@ describeOnHosts('on a member', () => {
     if (FULL) await expectFound(host, ['config lint', 'diagnose'], [0, 1])
 
     expect(await type('zkops data repair --remedy data.resync --sudo --execute')).toMatch(
-      /using: zk1 \(.*\) from .*zoo\.cfg on this host.* stop .* start /s,
+      /using: zk1 \(.*\) from .*(zoo\.cfg|zookeeper\.properties) on this host.* stop .* start /s,
     )
     expect(await ensemble.mode(1)).toBe('follower')
     if (FULL) await type('zkops znode set /app again --execute')
