@@ -10,7 +10,10 @@
 declare -A zkops_texts
 while IFS= read -r -d "" zkops_entry; do
   case $zkops_entry in
-    /*) IFS= read -r -d "" zkops_text; zkops_texts[$(readlink -m -- "$zkops_entry")]=$zkops_text ;;
+    /*)
+      IFS= read -r -d "" zkops_text
+      zkops_path=$(readlink -f -- "$zkops_entry") && zkops_texts[$zkops_path]=$zkops_text
+      ;;
     *) export -- "${zkops_entry?}" 2>/dev/null ;;
   esac
 done
