@@ -33,8 +33,7 @@ test('a heap that the caller gave to a launcher of 3.4 is kept', () => {
 
 test('an environment keeps every value', () => {
   const values = fc.string({ unit: 'binary' }).filter((value) => !value.includes('\0'))
-  const names = fc.string({ unit: fc.constantFrom(...'AZ_09') }).map((rest) => `A${rest}`)
-  const environments = fc.dictionary(names, values, { noNullPrototype: true })
+  const environments = fc.dictionary(fc.stringMatching(/^[A-Z][A-Z_0-9]*$/), values, { noNullPrototype: true })
   const property = fc.property(environments, (environment) => {
     expect(parseEnvironment(environmentText(environment))).toEqual(environment)
   })
