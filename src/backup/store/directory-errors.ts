@@ -30,6 +30,13 @@ export function toWriteError(error: unknown, root: string, file: string, verb: '
   return new ZkopsError('stopped.output', `cannot ${verb} ${file}: ${reason}`, { file, cause: error, hint })
 }
 
+export function notAnObject(file: string): ZkopsError {
+  return new ZkopsError('stopped.output', `cannot write ${file}: a directory or a broken link has this name`, {
+    file,
+    hint: 'No stored backup is affected. Move that entry out of the repository, then run the command again.',
+  })
+}
+
 function ownerHint(root: string): string {
   if (!existsSync(root)) {
     return `Run zkops as a user who may write to ${dirname(root)}, or have root create the directory for you: sudo install -d -m 700 -o ${process.geteuid?.()} ${quoted(root)}`

@@ -10,7 +10,7 @@ import { confirmRemoved, confirmWritten } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { fileError, ignoreMissing, systemErrorCode } from '../../support/errors.ts'
 import { createFile, link, makeDirectories, removeFile, rename } from '../../support/owner/fs.ts'
-import { toReadError, toWriteError } from './directory-errors.ts'
+import { notAnObject, toReadError, toWriteError } from './directory-errors.ts'
 import type { ObjectBody, ObjectEntry, ObjectStore } from './object-store.ts'
 
 const openDescriptor = promisify(openWithCallback)
@@ -38,9 +38,12 @@ export class DirectoryStore implements ObjectStore {
         // Unlike a rename, a hard link fails if the file exists, which makes the check atomic.
         await link(temporaryFile, file)
       } catch (error) {
+        isCreated = (await stat(file).catch(() => undefined))?.isFile() !== true
+        if (!isCreated) return
+        // A directory or a broken link is never listed as an object, so a caller would try its key forever.
+        if (systemErrorCode(error) === 'EEXIST') throw notAnObject(file)
         // Some mounted file systems have no hard links. There, the check and the rename are two steps.
-        isCreated = systemErrorCode(error) !== 'EEXIST' && (await stat(file).catch(() => undefined)) === undefined
-        if (isCreated) await rename(temporaryFile, file)
+        await rename(temporaryFile, file)
       }
     })
     return isCreated
