@@ -21,9 +21,12 @@ export interface Selection {
   readonly ownId?: number | undefined
 }
 
-export function describeSelection({ base, isSandbox }: FoundBase, options: LiveOptions): Selection {
+export function describeSelection(foundBase: FoundBase, options: LiveOptions): Selection {
+  const { base, isSandbox } = foundBase
   const { source, servers, connect } = base
-  const selection = { source: source.kind, flags: selectingFlags(selectionOf(base, options)), servers }
+  // ZKOPS_CONNECT may be set for this run alone, so printed commands name its value.
+  const flags = selectingFlags(selectionOf(base, { ...options, connect: foundBase.connect }))
+  const selection = { source: source.kind, flags, servers }
   if (source.kind === 'inventory') return { ...selection, inventory: isSandbox ? undefined : source.file }
   if (source.kind === 'host') return { ...selection, address: hostAddressText(source.address), ownId: source.ownId }
   return { ...selection, address: connect[0] && addressOfServer(connect[0].host, connect[0].port) }

@@ -63,6 +63,18 @@ test('with an address, no inventory is read', async () => {
   expect((await resolverWith().live({ connect: 'zk1:2181' })).target.servers).toEqual([])
 })
 
+test.each([
+  [{}, {}, ' --ensemble prod'],
+  [{}, { ZKOPS_ENSEMBLE: 'prod' }, ' --ensemble prod'],
+  [{}, { ZKOPS_CONNECT: 'old:2182' }, ' --connect old:2182'],
+  [{ connect: 'new:2181' }, { ZKOPS_CONNECT: 'old:2182' }, ' --connect new:2181'],
+  [{ ensemble: 'prod' }, { ZKOPS_CONNECT: 'old:2182' }, ' --ensemble prod'],
+])('after %j and %j, advice selects the target without a variable', async (flags, variables, expected) => {
+  const resolver = resolverWith(variables)
+  await resolver.live(flags)
+  expect(resolver.selection.flags).toBe(expected)
+})
+
 describe('a plan names', () => {
   test.each([
     [{}, {}, 'prod', 'prod (zk1, zk2, zk3) from ~/.config/zkops/zkops.yaml'],
