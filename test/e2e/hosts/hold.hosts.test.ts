@@ -63,8 +63,8 @@ describeInFull('--hold', () => {
       const used = `$(df --output=used ${CLAIM} | tail -1 | tr -d ' ')`
       await cluster.hostOf(1).must(`mount -o remount,size=$((${used} + 16))k ${CLAIM}`)
       await witness.burst(1, 500)
-      // The server stops serving but does not exit, so this stands in for its liveness probe.
-      await cluster.hostOf(1).must(`cat /dev/zero >${CLAIM}/rest; kill -9 $(cat /run/container/pid)`)
+      // The server stops serving but does not always exit, so this stands in for its liveness probe.
+      await cluster.hostOf(1).must(`cat /dev/zero >${CLAIM}/rest; kill -9 $(cat /run/container/pid) || :`)
       await cluster.crashLoop(1)
       expect(await exits(0, 'zkops data purge --keep 2 --member 2 --hold --execute')).toMatch(/hold +pod zk-1.*delete/s)
       await cluster.hostOf(1).must(`mount -o remount,size=1g ${CLAIM}`)

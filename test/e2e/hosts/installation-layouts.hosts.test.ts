@@ -55,6 +55,8 @@ describeInFull('the installation of a real server', () => {
 
   test("the volumes of a stopped container are judged for the container's user", async () => {
     await using ensemble = await deployDocker('bash', { members: 1 })
+    // Without a log, the first remedy would be a check of the mounts.
+    await ensemble.zkops('znode create /app --data x --execute')
     const host = ensemble.host(1)
     await host.must(`docker stop zk; echo zookeeper >/run/container/user
       chmod -R go+rX /var/lib/zookeeper*; chown -R 0:0 /var/lib/zookeeper /var/lib/zookeeper-log`)
