@@ -70,13 +70,14 @@ describeInFull('doctor judges the present before the past', () => {
     await damageLog(ensemble.host(1), DATA, (script) => succeed(ensemble, script))
     await ensemble.host(3).isolate()
     await crashLoop(ensemble, 1)
+    // Until then, it may still report itself as the leader, which is a finding of its own.
+    await until('server 2 has no leader', async () => !(await ensemble.mode(2)))
     const { command } = (await doctor(ensemble, 'dark-and-damaged')).recovery[1]!
     // Without the first step, only the consent to a loss is missing.
     const repair = await ensemble.operator.run(`${command} --execute`, { user: 'admin' })
     expect.soft(repair.stdout + repair.stderr).toContain('--accept older-data')
 
     await ensemble.host(1).isolate()
-    await until('server 2 has no leader', async () => !(await ensemble.mode(2)))
     const { recovery } = await doctor(ensemble, 'two-dark')
     const plan = /zkops recover plan .*/.exec(recovery.at(-2)!.manual!)![0].replace('ID=HOST', '12=zk2')
     const { stdout, stderr } = await ensemble.operator.run(plan, { user: 'admin' })
@@ -105,6 +106,8 @@ describeInFull('doctor judges the present before the past', () => {
     ['no dataDir', '/^clientPort/d; /^dataDir/d', 'config.rejected'],
   ])('a zoo.cfg with %s is a finding', async (_fault, edit, cause) => {
     await using ensemble = await deploy(1)
+    // A repair refuses to start a single server whose tree is empty.
+    await succeed(ensemble, 'zkops create /app value --execute')
     const { config } = ensemble.layout
     await ensemble.host(1).must(`sed -i.intact '${edit}' ${config}; systemctl restart zk || true`)
     const { exitCode, stdout } = await ensemble.zkops('doctor --connect ssh://zk1 --sudo --json')
