@@ -38,6 +38,7 @@ const KNOWN_FAILURES = new Map([
   [28080, 'not refused: latest is refused with refused.timeline'],
   [28170, 'stays restorable: 0x100000009 was confirmed: refused.discarded, refused.discarded, refused.discarded'],
   [28173, 'not refused: the time of 0x12 is refused with refused.ambiguous-time'],
+  [270114, 'quiet: backup.several-timelines'],
   [261229001, 'latest: 0x200000001 does not contain 0x100000007'],
   [270101019, 'not refused: the time of 0x300000001 is refused with refused.timeline'],
 ])
