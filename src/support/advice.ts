@@ -8,7 +8,7 @@ import { capitalized } from './capitalized.ts'
 /** For a remedy whose target is unknown. It comes last, so that the user can copy the command. */
 export const ASK_DIAGNOSE = 'For the cause and the steps, run: zkops diagnose --collect'
 
-export const ASK_DOCTOR = 'Run zkops data doctor on the directory: it shows the effect on a start, and the repairs.'
+export const ASK_DOCTOR = 'Run zkops data doctor to see the effect on a start, and the repairs.'
 
 /*
  * Requests for access, as clauses. The command that prints one replaces it with the way that works for its target

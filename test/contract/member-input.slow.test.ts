@@ -60,6 +60,7 @@ function comparable({ exitCode, stdout }: CliResult, { config, dataDir, logDir }
     .replaceAll(` --log-dir ${logDir}`, '')
     .replaceAll(` --config ${config}`, '')
     .replaceAll(config, dataDir)
+    .replace(/(?<=zkops \w+ \w+ )DIR\b/g, dataDir)
     .replaceAll('--ensemble prod --member 1', dataDir)
     .replaceAll(' --ensemble prod', '')
     .replace(/zkops snapshot verify [^"]*/g, `zkops data ls ${dataDir} --verify`)

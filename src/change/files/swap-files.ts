@@ -72,7 +72,7 @@ export async function moveAtomically(file: string, target: string): Promise<void
 
 /** The hint on how to resume or undo the change. */
 function recoveryHint(bundle: Bundle): string {
-  return `Run zkops data repair ${quoted(rootOfBundle(bundle))} to resume the change, or ${undoCommand(bundle)} to undo it.`
+  return `Run "zkops data repair ${quoted(rootOfBundle(bundle))}" to resume the change, or "${undoCommand(bundle)}" to undo it.`
 }
 
 export function stoppedError(error: unknown, bundle: Bundle, done: number): unknown {

@@ -24,6 +24,10 @@ const LIVE_COMMAND = /^(znode|roll|reconfig|ensemble):|^recover:verify$/
 const OPERANDS_WITHIN_INPUT = ['znode', 'session']
 const UNDO_BUNDLE_ID = /^\d[^/]*$/
 
+/** A command on files that has no target was given paths, or has failed before it chose any. */
+export const readsPaths = ({ command, selection }: Invocation): boolean =>
+  selection === undefined && FILE_COMMAND.test(command)
+
 /** `member` is the server that the advice is about. Undefined if the command cannot be made to work from here. */
 export function completeCommand(printed: PrintedCommand, invocation: Invocation, member?: number): string | undefined {
   if (REFERENCE_COMMANDS.includes(printed.syntax.id)) return commandText(printed)
@@ -81,18 +85,29 @@ function namesOwnTarget({ syntax, args }: PrintedCommand): boolean {
 
 function withTarget(command: PrintedCommand, invocation: Invocation, aboutMember?: number): readonly Argument[] {
   const { selection } = invocation
-  if (selection === undefined) return command.args
+  if (selection === undefined) return readsPaths(invocation) ? withPlaceholder(command) : command.args
   if (!FILE_COMMAND.test(command.syntax.id)) return inserted(command, targetArguments(selection.flags, command))
 
   const member = memberOf(command, invocation, aboutMember)
   const flags = flagsThatReach(member, invocation)
   if (flags === undefined) return command.args
   const isChoice = selection.servers.length > 1 && takesOneMember(command.syntax)
-  const selectsMembers = hasFlag(command.args, 'member') || hasFlag(command.args, 'all')
-  const addsMember = (member !== undefined || isChoice) && !selectsMembers
+  const addsMember = (member !== undefined || isChoice) && !selectsMembers(command.args)
   const memberArguments = addsMember ? [flagArgument('member', `${member ?? 'ID'}`)] : []
   return inserted(command, [...targetArguments(flags, command), ...memberArguments])
 }
+
+/** Without a path, the command would work on this host's server instead of the files that the run has read. */
+function withPlaceholder({ syntax, args }: PrintedCommand): readonly Argument[] {
+  const [firstSlot = ''] = Object.keys(syntax.args)
+  const takesDirectory =
+    FILE_COMMAND.test(syntax.id) && takesOneMember(syntax) && !OPERANDS_WITHIN_INPUT.includes(firstSlot)
+  const hasOperand = args.some(({ flag }) => flag === undefined)
+  const lacksDirectory = takesDirectory && !hasOperand && !selectsMembers(args)
+  return lacksDirectory ? [{ text: ' DIR', flag: undefined, value: 'DIR' }, ...args] : args
+}
+
+const selectsMembers = (args: readonly Argument[]): boolean => hasFlag(args, 'member') || hasFlag(args, 'all')
 
 const takesOneMember = ({ id, flags }: CommandSyntax): boolean => 'member' in flags && !SPANS_MEMBERS.test(id)
 

@@ -34,6 +34,21 @@ test.each([
   expect(completeText(text, RUNS.address)).toBe(text)
 })
 
+test.each([
+  ['data:doctor', 'Run zkops data seed.', 'Run zkops data seed DIR.'],
+  ['log:verify', 'zkops data repair --remedy data.resync', 'zkops data repair DIR --remedy data.resync'],
+  ['data:seed', 'Run "zkops data repair data" to resume.', 'Run "zkops data repair data" to resume.'],
+  ['data:doctor', 'zkops data purge --member 2', 'zkops data purge --member 2'],
+  ['data:ls', 'Run zkops log verify for details.', 'Run zkops log verify DIR for details.'],
+  ['data:ls', 'zkops data compare', 'zkops data compare'],
+  ['log:dump', 'zkops log history', 'zkops log history'],
+  ['data:doctor', 'zkops health check', 'zkops health check'],
+  ['explain', 'zkops data repair', 'zkops data repair'],
+])('after %s without a target, %s', (command, text, expected) => {
+  const invocation = { ...RUNS.member, command, selection: undefined }
+  expect(completeResult({ remedy: text }, invocation)).toEqual({ remedy: expected })
+})
+
 test('a command is about the member of its finding, or else about that of the run', () => {
   const result = { next: 'zkops data doctor', findings: [{ code: 'a', member: '3', remedy: 'zkops data doctor' }] }
   expect(completeResult(result, { ...RUNS.inventory, member: 2 })).toMatchObject({

@@ -23,7 +23,7 @@ export async function hasQuarantinedLogs(root: string): Promise<boolean> {
 export async function unfinishedRefusal(root: string): Promise<Refusal | undefined> {
   const [bundle] = await unfinishedBundles(root)
   if (bundle === undefined) return undefined
-  const why = `an earlier ${bundle.kind} was interrupted: run zkops data repair ${quoted(root)} to resume it, or ${undoCommand(bundle)} to undo it`
+  const why = `an earlier ${bundle.kind} was interrupted: run "zkops data repair ${quoted(root)}" to resume it, or "${undoCommand(bundle)}" to undo it`
   return { code: 'refused.unfinished', why, counterexample: { bundle: bundle.id } }
 }
 
@@ -37,7 +37,7 @@ export async function unfinishedRepairs(
   const bundles = await unfinishedBundles(dataDir)
   const findings = bundles.map((bundle): Finding => {
     const message = `an earlier ${bundle.kind} was interrupted: only some of its ${bundle.entries.length} files may have been changed`
-    const remedy = `Run zkops data repair ${quoted(given.dir)} to resume the change, or ${undoCommand(bundle)} to undo it.`
+    const remedy = `Run "zkops data repair ${quoted(given.dir)}" to resume the change, or "${undoCommand(bundle)}" to undo it.`
     return makeFinding(UNFINISHED, 'error', message, { file: bundle.directory, remedy })
   })
   for (const { why, directory, hint } of await unreadableBundles(dataDir).catch(() => [])) {
