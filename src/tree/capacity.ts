@@ -29,7 +29,7 @@ export function treeTooLarge({ cause, file }: { readonly cause?: unknown; readon
     {
       cause,
       file,
-      hint: 'Pass a snapshot file to zkops snapshot verify, dump, du, lint, diff, convert, ls, stat or cat, which do not load the whole tree. "zkops help limits" has the details.',
+      hint: 'Pass a snapshot file to the command snapshot verify, dump, du, lint, diff, convert, ls, stat or cat, which do not load the whole tree. "zkops help limits" has the details.',
     },
   )
 }

@@ -55,7 +55,7 @@ export function discardedFindings(
     const { fromZxid, toZxid, records } = deadRuns[0]!.run
     const message = `this member discarded ${hex64(fromZxid)} to ${hex64(toZxid)} in a snapshot sync, and only ${votersWithoutRun.length} of ${voters.length} voters are known never to have had them: committed transactions may have been lost`
     const remedy =
-      'Check whether one member was wiped while another was lagging. Run zkops log dump on the old log to see the lost writes.'
+      'Check whether one member was wiped while another was lagging. Run zkops log dump FILE on the old log to see the lost writes.'
     const evidence = { fromZxid, toZxid, records }
     return [makeFinding('compare.given-up', 'warning', message, { file: directory, zxid: fromZxid, evidence, remedy })]
   })

@@ -23,7 +23,7 @@ export const SALVAGE_FINDINGS = {
     summary: 'Intact znodes have lost ancestors.',
     cause: 'The records of their parents are damaged. A server loads a znode only if its parent precedes it.',
     evidence: 'The number of znodes, and the paths of the lost znodes as inferred from their children.',
-    remedy: `Inspect the quarantined znodes with zkops snapshot dump. ${FILL}`,
+    remedy: `Inspect the quarantined znodes with zkops snapshot dump FILE. ${FILL}`,
     source: 'DataTree.deserialize, "Invalid Datatree, unable to find parent"',
   },
   'snapshot.acl-lost': {
