@@ -39,6 +39,8 @@ interface RunningPod {
 export const SIDECAR = 'sidecar'
 const HIDE_SERVER = 'for directory in /opt /bitnami; do mount -t tmpfs image $directory; done; exec "$@"'
 const IN_SIDECAR = ['unshare', '--pid', '--fork', '--mount-proc', 'sh', '-c', HIDE_SERVER, '-']
+/** Without a limit, one probe that gets no answer would stop the reports of all pods. */
+const PROBE_SECONDS = '30'
 /** The first byte of each message of the protocol v5.channel.k8s.io. */
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const
 const UNSCHEDULABLE = {
@@ -128,7 +130,8 @@ export async function startKubelet(
     const known = pods.get(name)
     const isDue = known?.hasExited && (known.restartCount === 0 || Date.now() - known.last!.atMs > backOffMs)
     const pod = known === undefined || isDue ? await start(name, spec, known) : known
-    const probe = inContainer(spec.containers[0].readinessProbe?.exec.command ?? ['true'])
+    const command = inContainer(spec.containers[0].readinessProbe?.exec.command ?? ['true'])
+    const probe = call('timeout', PROBE_SECONDS, 'sh', '-c', command)
     const ready = !pod.hasExited && (await pod.host.run(probe, { env: pod.container.env })).exitCode === 0
     const container = containerStatus(pod, spec.containers[0].name, ready)
     if (JSON.stringify(container) === pod.reported) return undefined
