@@ -24,6 +24,7 @@ const ADVICE_FIELDS: ReadonlySet<string> = new Set([
   'command',
   'detail',
   'hint',
+  'instruction',
   'manual',
   'next',
   'notes',

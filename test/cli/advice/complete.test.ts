@@ -49,6 +49,13 @@ test.each([
   expect(completeResult({ remedy: text }, invocation)).toEqual({ remedy: expected })
 })
 
+test('a manual step gets the target, and its configuration lines do not', () => {
+  const step = { instruction: 'Verify the result: zkops reconfig enable', lines: ['zkops reconfig enable'] }
+  expect(completeResult({ manual: [step] }, RUNS.port).manual).toEqual([
+    { ...step, instruction: `${step.instruction} --connect zk1:2181` },
+  ])
+})
+
 test('a command is about the member of its finding, or else about that of the run', () => {
   const result = { next: 'zkops data doctor', findings: [{ code: 'a', member: '3', remedy: 'zkops data doctor' }] }
   expect(completeResult(result, { ...RUNS.inventory, member: 2 })).toMatchObject({
