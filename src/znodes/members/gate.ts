@@ -26,6 +26,8 @@ export interface DataCheckResult {
   /** Whether the members have the same data. */
   readonly answer: 'yes' | 'no' | 'unknown'
   readonly detail: string
+  /** The detail of the answer no, without its advice. */
+  readonly difference?: string
   /** The ids that differ from most voters. It is empty if the evidence singles out no member. */
   readonly differing: readonly number[]
   /** True if the change only restarts, removes or demotes members in `differing`. Such a change must not be blocked. */
@@ -63,6 +65,7 @@ export function checkResultFor(
     leaving.length > 0 &&
     leaving.every((id) => differing.includes(id)) &&
     !joiningOrPromoted.some((id) => differing.includes(id))
-  const detail = `${firstFinding!.message}. To compare the znodes, run "${TREES_COMMAND}"`
-  return { answer: 'no', detail, differing, resolvesDivergence }
+  const difference = firstFinding!.message
+  const detail = `${difference}. To compare the znodes, run "${TREES_COMMAND}"`
+  return { answer: 'no', detail, difference, differing, resolvesDivergence }
 }

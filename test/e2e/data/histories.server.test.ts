@@ -114,7 +114,9 @@ async function expectRefusedResync(ensemble: TestEnsemble, id: number, paths: re
   expect(message).toContain('zkops data compare')
   expect(JSON.parse(stdout).plan.loses.znodes).toEqual(paths.toSpliced(5, 1).sort())
   expect(folders(member).map((folder) => readdirSync(folder))).toEqual(files)
-  expect((await save(/run "(.*)"/.exec(message)![1]!)).paths).toEqual(expect.arrayContaining(paths.toSpliced(5, 1)))
+  expect((await save(/To save them, run "(.*)"/.exec(message)![1]!)).paths).toEqual(
+    expect.arrayContaining(paths.toSpliced(5, 1)),
+  )
 }
 
 test.runIf(FULL).each(['3.9', '3.4'])(
@@ -207,6 +209,7 @@ test.runIf(FULL)(
     await ensemble.start(2, 3)
     const healthy = await planResync(ensemble, 1, '--execute')
     expect(healthy.exitCode, healthy.stdout).toBe(5)
+    expect(healthy.stdout).toContain('zkops ensemble divergence --trees --connect 127.0.0.1:')
     await ensemble.kill(3)
     await ensemble.start(1)
     const cure = await planResync(ensemble, 3, '--execute')

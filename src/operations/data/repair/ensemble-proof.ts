@@ -99,8 +99,8 @@ function judgeObjections(
   const missingWrites = allObjections.every((objection) => objection.lacking)
     ? allObjections.flatMap((objection) => objection.lacking!)
     : undefined
-  const { evidence } = lackingLeader === undefined ? allObjections[0]! : objections.get(lackingLeader)!
-  return { ...unsafeResult(evidence), lacking: missingWrites }
+  const { evidence, remedy } = lackingLeader === undefined ? allObjections[0]! : objections.get(lackingLeader)!
+  return { ...unsafeResult(evidence), remedy, lacking: missingWrites }
 }
 
 function comparisonFailure(error: unknown, name: string): EnsembleEvidence {

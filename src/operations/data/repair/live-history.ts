@@ -7,12 +7,15 @@ import { hasEmptyTree } from '../../../ensemble/stop/files.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import type { HistoryComparison, MissingWrite } from '../../../tree/verdict/history.ts'
 import { checkMemberData } from '../../../znodes/members/gate.ts'
+import { TREES_COMMAND } from '../../../znodes/members/remedies.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { applicationPaths, type MemberTree } from '../member-tree.ts'
 import { accessWithoutPrompt, historyOnServer } from './server-session.ts'
 
 export interface Objection {
   readonly evidence: string
+  /** A command for the ensemble belongs here: it gets the target of the run in a remedy, but not in a message. */
+  readonly remedy?: string | undefined
   /** Set if the server is verified to have every write except these. */
   readonly lacking?: readonly MissingWrite[] | undefined
 }
@@ -36,13 +39,14 @@ export async function objectionsTo(
     signal: work.signal,
   })
 
-  const { answer, detail, differing: differingIds } = agreement
+  const { answer, difference, differing: differingIds } = agreement
   const objections = new Map<ObservedMember, Objection>()
   for (const server of servers) {
     // If the servers differ and the check cannot say which of them is wrong, none is trusted.
     const mayDiffer = answer === 'no' && (differingIds.length === 0 || differingIds.includes(idOf(server)!))
     if (mayDiffer) {
-      objections.set(server, { evidence: `the other members do not have the same data: ${detail}` })
+      const evidence = `the other members do not have the same data: ${difference}`
+      objections.set(server, { evidence, remedy: `Compare their znodes first: ${TREES_COMMAND}` })
       continue
     }
     const history = await historyOnServer(tree, server, access, work)

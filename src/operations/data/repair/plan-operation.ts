@@ -71,9 +71,10 @@ async function applyEnsembleCheck(
   if (repairPlan.leavesGap || loses.lastZxid === null) return repairPlan
 
   const member = { lastZxid: loses.lastZxid, examination }
-  const { safe, evidence: message } = await proof(member)
+  const { safe, evidence: message, remedy } = await proof(member)
   const { dir: file } = examination.serverPaths
-  const finding: Finding = { code: 'data.ensemble', severity: safe ? 'info' : 'warning', message, file }
+  const details = remedy === undefined ? { file } : { file, remedy }
+  const finding: Finding = { code: 'data.ensemble', severity: safe ? 'info' : 'warning', message, ...details }
   const withEvidence = { ...repairPlan, findings: [...findings, finding] }
   return safe ? { ...withEvidence, loses: LOSES_NOTHING, stillSafe: recheckProof(proof, member) } : withEvidence
 }

@@ -96,6 +96,7 @@ export async function planResync(
     proofResult?.evidence ??
     `safe only if a quorum without this member has its writes up to ${hex64(last)} and stays up until it has rejoined; a higher zxid does not prove that, but --connect checks it`
   const remedy =
+    proofResult?.remedy ??
     'Start the member with -Dzookeeper.db.autocreate=false (3.6 and later), so that it does not vote before it has the data. Remove the flag once the member is following.'
   const resyncPlan = {
     ...movingPlan(steps, toQuarantine.map(removal)),
