@@ -91,7 +91,8 @@ describe.each(commands)('%s', (_name, args) => {
     const { exitCode } = await zkops([...args, '--execute'], { nodeArgs: FAULTS, env: { ZKOPS_FAULT_COUNT: count } })
     expect(exitCode).toBe(0)
     steps = Number(readFileSync(count, 'utf8'))
-    expect(steps).toBeGreaterThan(8)
+    // One log needs a directory, an open, two writes, two syncs, the rename and the sync of the parent.
+    expect(steps).toBeGreaterThanOrEqual(8)
     done = contents(output)
     expect((await verify([output])).files.every(({ tail }) => tail === 'end-of-file')).toBe(true)
     expect(originals()).toEqual(before)
