@@ -3,12 +3,14 @@
 import { utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { completeResult } from '../../../src/cli/advice/complete.ts'
 import { withRemedies } from '../../../src/ensemble/remedies.ts'
 import { CANARY_FINDINGS, CANARY_REMEDIES } from '../../../src/operations/health/canary/findings.ts'
 import { HEALTH_FINDINGS } from '../../../src/operations/health/findings.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
 import type { Finding } from '../../../src/support/finding.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { RUNS } from '../../helpers/cli/invocation.ts'
 import { canary } from '../../helpers/commands/health-canary.ts'
 import { health, healthUntil, SKIP_LOAD_RULES, type Verdict } from '../../helpers/commands/health-check.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
@@ -48,14 +50,12 @@ async function checkRemedies(deployment: Deployment, connect: string, zookeeper:
   const catalogue = Object.entries(
     FULL && zookeeper === RELEASES.at(-1) ? { ...HEALTH_FINDINGS, ...CANARY_FINDINGS } : {},
   ).map(([code, { remedy }]): Finding => ({ code, remedy, severity: 'info', message: '' }))
-  await runRemedies(deployment, [
-    ...result.findings,
-    ...withRemedies(
-      catalogue,
-      { flags: ` --connect ${connect}`, state },
-      ({ code }) => CANARY_REMEDIES[code] ?? RULES.find((rule) => rule.code === code)?.remedy,
-    ),
-  ])
+  const remedyOf = ({ code }: Finding) => CANARY_REMEDIES[code] ?? RULES.find((rule) => rule.code === code)?.remedy
+  const worded = withRemedies(catalogue, { state }, remedyOf)
+  const selection = { source: 'connect', flags: ` --connect ${connect}`, servers: [] } as const
+  // These hosts have no sshd, so no remedy is given an address that leads to them.
+  const run = { ...RUNS.port, selection, widerAddress: undefined }
+  await runRemedies(deployment, [...result.findings, ...completeResult(worded, run)])
 }
 
 describe.each(RELEASES)('%s', { timeout: TIMEOUT_MS }, (zookeeper) => {
