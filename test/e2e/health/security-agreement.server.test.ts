@@ -2,7 +2,9 @@
 
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { SLACK_MS } from '../../../src/hosts/survey/next-start.ts'
 import { loggedCause } from '../../../src/operations/diagnose/collect/since-restart.ts'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 import { findTarget } from '../../helpers/cli/target.ts'
@@ -56,6 +58,8 @@ test.runIf(FULL).for(['3.9.7', '3.10.0', '3.8.6'])(
     const sound = await run(deployment, 'health certs --timeout 60s')
     expect([faults(sound), sound.stores.length]).toEqual(['', 4])
 
+    // The health check opens only a store that is newer than the process, and file times are whole seconds.
+    await sleep(SLACK_MS + 1000)
     const { dir, config } = deployment.member(2)
     writeFileSync(join(dir, 'key.pem'), authority.issue('localhost', { address: null }))
     const answers = [
@@ -65,7 +69,8 @@ test.runIf(FULL).for(['3.9.7', '3.10.0', '3.8.6'])(
       (await run(deployment, 'roll restart --accept downtime --dry-run --timeout 60s')).refused?.why ?? '',
     ]
     const isRejected = zookeeper !== '3.8.6'
-    for (const answer of answers) expect.soft(answer.includes('lists no IP address'), answer).toBe(isRejected)
+    const rejections = answers.map((answer) => answer.includes('lists no IP address'))
+    expect.soft(rejections, answers.join('\n--\n')).toEqual(answers.map(() => isRejected))
     await deployment.stop(2)
     await deployment.start(2)
     if (isRejected) {
