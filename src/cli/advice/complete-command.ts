@@ -1,18 +1,19 @@
 /*
- * The one place that gives a printed command its target, its member and its sudo. Operations write a command with only
- * its own arguments. One that is about something else than the run's target names that itself, and keeps it. Pure.
+ * The one place that gives a printed command its target, member, repository and sudo. Operations write a command with
+ * only its own arguments. One that is about something else than the run's target names that itself, and keeps it. Pure.
  */
 
 import { isHostAddress } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type Argument, commandText, flagArgument, type PrintedCommand, readArguments } from './find-commands.ts'
-import type { Invocation } from './invocation.ts'
+import { type Invocation, typedValue } from './invocation.ts'
 import { withoutCopies } from './member-paths.ts'
 import { type CommandSyntax, syntaxOf } from './syntax.ts'
 
 /** These commands read nothing of a deployment. */
 const REFERENCE_COMMANDS = ['help', 'explain', 'schema', 'completion']
 const SELECTING_FLAGS: readonly (string | undefined)[] = ['inventory', 'ensemble', 'connect', 'config', 'local']
+const REPOSITORY_FLAGS = ['repo', 's3-endpoint', 'identity']
 const FILE_FLAG = /^(admin-)?(password-file|client-config|jaas|tls-(ca|cert|key))$/
 const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])([:,/]|$)/
 /** These commands work on the files of a member, and cannot do anything with a client port. */
@@ -28,6 +29,8 @@ const UNDO_BUNDLE_ID = /^\d[^/]*$/
 export const readsPaths = ({ command, selection }: Invocation): boolean =>
   selection === undefined && FILE_COMMAND.test(command)
 
+export const namesRepository = ({ argv }: Invocation): boolean => typedValue(argv, '--repo') !== undefined
+
 /** `member` is the server that the advice is about. Undefined if the command cannot be made to work from here. */
 export function completeCommand(printed: PrintedCommand, invocation: Invocation, member?: number): string | undefined {
   if (REFERENCE_COMMANDS.includes(printed.syntax.id)) return commandText(printed)
@@ -35,7 +38,8 @@ export function completeCommand(printed: PrintedCommand, invocation: Invocation,
   if (command === undefined) return undefined
   if (command.isForOtherHost && !hasFlag(command.args, 'member')) return forOtherHost(command, invocation)
 
-  const args = namesOwnTarget(command) ? command.args : withTarget(command, invocation, member)
+  const targeted = namesOwnTarget(command) ? command.args : withTarget(command, invocation, member)
+  const args = inserted({ ...command, args: targeted }, repositoryArguments(command, invocation))
   return commandText({ name: command.name, args }, command.hasSudo ? 'zkops' : programFor(args, invocation))
 }
 
@@ -95,6 +99,17 @@ function withTarget(command: PrintedCommand, invocation: Invocation, aboutMember
   const addsMember = (member !== undefined || isChoice) && !selectsMembers(command.args)
   const memberArguments = addsMember ? [flagArgument('member', `${member ?? 'ID'}`)] : []
   return inserted(command, [...targetArguments(flags, command), ...memberArguments])
+}
+
+/** Without --repo, a command on backups would work on the repository of the inventory instead of that of the run. */
+function repositoryArguments({ syntax, args }: PrintedCommand, invocation: Invocation): readonly Argument[] {
+  const namesOwnRepository = ['repo', 'ensemble', 'inventory'].some((name) => hasFlag(args, name))
+  if (!syntax.id.startsWith('backup:') || namesOwnRepository || !namesRepository(invocation)) return []
+  return REPOSITORY_FLAGS.flatMap((name) => {
+    const value = typedValue(invocation.argv, `--${name}`)
+    const isNeeded = value !== undefined && name in syntax.flags && !hasFlag(args, name)
+    return isNeeded ? [flagArgument(name, value)] : []
+  })
 }
 
 /** Without a path, the command would work on this host's server instead of the files that the run has read. */

@@ -4,7 +4,7 @@
  * A command gets the target, the login, the member and `sudo`, and the path of a member's copy becomes --member. One
  * that names a path or another target keeps it, and one for another host gets nothing of this machine. Only the fields
  * in `ADVICE_FIELDS` are completed, because any other may hold the data of users. After a run on paths, a command that
- * lacks its data directory gets the placeholder DIR.
+ * lacks its data directory gets the placeholder DIR. A command on backups gets the --repo of the run.
  *
  * access.ts replaces `GET_HOSTS` and `GET_ROOT` with the way that works for the target: --sudo, an address, or a field
  * of the inventory. Without an inventory, it replaces "in zkops.yaml" with the `zkops init` that creates one.
@@ -13,7 +13,7 @@
  */
 
 import { withAccessAdvice } from './access.ts'
-import { completeCommand, readsPaths } from './complete-command.ts'
+import { completeCommand, namesRepository, readsPaths } from './complete-command.ts'
 import { replaceCommands } from './find-commands.ts'
 import type { Invocation } from './invocation.ts'
 import { copyAt } from './member-paths.ts'
@@ -55,7 +55,10 @@ export function completeText(text: string, invocation: Invocation, member?: numb
 }
 
 const hasNothingToAdd = (invocation: Invocation): boolean =>
-  invocation.selection === undefined && invocation.program === 'zkops' && !readsPaths(invocation)
+  invocation.selection === undefined &&
+  invocation.program === 'zkops' &&
+  !readsPaths(invocation) &&
+  !namesRepository(invocation)
 
 /** Returns the value itself if it has no advice to complete. */
 export function completeResult<T>(result: T, invocation: Invocation): T {

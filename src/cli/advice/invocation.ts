@@ -27,19 +27,26 @@ export interface Invocation {
   readonly copies: readonly MemberCopy[]
 }
 
+/** The value that the command line gives a flag with one of these spellings. */
+export function typedValue(argv: readonly string[], ...spellings: string[]): string | undefined {
+  const words = flagWords(argv)
+  return words.find((_, i) => spellings.includes(words[i - 1] ?? ''))
+}
+
+const flagWords = (argv: readonly string[]): string[] =>
+  argv.slice(0, endOfFlags(argv)).flatMap((word) => word.split(/(?<=^--[a-z\d-]+)=/))
+
 /** The target that the command line names, for an error that ends the run before the target is resolved. */
 export function typedSelection(argv: readonly string[]): Selection | undefined {
-  const words = argv.slice(0, endOfFlags(argv)).flatMap((word) => word.split(/(?<=^--[a-z]+)=/))
-  const typed = (...names: string[]): string | undefined => words.find((_, i) => names.includes(words[i - 1] ?? ''))
   const values = {
-    inventory: typed('--inventory'),
-    ensemble: typed('--ensemble'),
-    connect: typed('--connect', '-c'),
+    inventory: typedValue(argv, '--inventory'),
+    ensemble: typedValue(argv, '--ensemble'),
+    connect: typedValue(argv, '--connect', '-c'),
   }
   const named = Object.entries(values).flatMap(([name, value]) => (value ? [` --${name} ${quoted(value)}`] : []))
   if (named.length === 0) return undefined
 
-  const flags = named.join('') + (words.includes('--sudo') ? ' --sudo' : '')
+  const flags = named.join('') + (flagWords(argv).includes('--sudo') ? ' --sudo' : '')
   if (values.connect === undefined) return { source: 'inventory', flags, servers: [] }
   if (!isHostAddress(values.connect)) return { source: 'connect', flags, servers: [] }
   return { source: 'host', flags, servers: [], address: values.connect }

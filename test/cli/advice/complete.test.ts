@@ -167,3 +167,14 @@ test.each([
   const argv = 'roll restart -c zk3:2182,zk1:2182'.split(' ')
   expect(printedProblems(argv, { stdout: '', stderr })[0]).toMatch(problem)
 })
+
+test.each([
+  ['zkops backup ls', "zkops backup ls --repo 's3://b/my zk' --s3-endpoint http://s3 --identity key"],
+  ['zkops backup create --member 1', "zkops backup create --repo 's3://b/my zk' --s3-endpoint http://s3 --member 1"],
+  ['zkops backup verify --repo other', 'zkops backup verify --repo other'],
+  ['zkops backup ls --ensemble test', 'zkops backup ls --ensemble test'],
+  ['zkops ensemble status', 'zkops ensemble status'],
+])('after a run with --repo, "%s" becomes "%s"', (text, expected) => {
+  const argv = ['--repo', 's3://b/my zk', '--s3-endpoint=http://s3', '--identity', 'key']
+  expect(completeText(text, { ...RUNS.inventory, command: 'backup:verify', argv, selection: undefined })).toBe(expected)
+})

@@ -108,7 +108,12 @@ function commandProblems(text: string, run: Parsed): string[] {
       AFTER_HOST.test(text.slice(0, index)) || BEFORE_HOST.test(line + text.slice(index + whole.length).slice(0, 30))
     const placeErrors = isForMember ? otherHostErrors(command, whole) : targetErrors(command, run)
     const lostPort = text.endsWith('Example', index) ? [] : portErrors(command, run)
-    const errors = [...command.errors, ...lostPort, ...(isForClient ? [] : placeErrors)]
+    const errors = [
+      ...command.errors,
+      ...lostPort,
+      ...(isForMember ? [] : repositoryErrors(command, run)),
+      ...(isForClient ? [] : placeErrors),
+    ]
     return [...errors.map((error) => `"zkops ${line}", which ${error}`), ...further]
   })
 }
@@ -182,6 +187,12 @@ function portErrors({ flags }: Parsed, run: Parsed): string[] {
   const typedPorts = typed.split(',').map((server) => /:(\d+)(\/|$)/.exec(server)?.[1] ?? '2181')
   const isKept = port !== undefined && (typedPorts.length === 1 || typedPorts.includes(port))
   return isKept ? [] : ['lacks the client port of the run']
+}
+
+function repositoryErrors({ syntax, flags }: Parsed, run: Parsed): string[] {
+  const namesRepository = ['repo', 'help'].some((name) => flags.has(name))
+  const isLost = syntax.id.startsWith('backup:') && run.flags.has('repo') && !namesRepository
+  return isLost ? ['lacks the --repo of the run'] : []
 }
 
 function targetErrors({ syntax, flags, operands }: Parsed, run: Parsed): string[] {

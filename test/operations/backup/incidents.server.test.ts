@@ -198,7 +198,9 @@ test.runIf(FULL)(
     await create(repo, clone)
     expect((await create(repo, original)).codes).toContain('backup.several-timelines')
     expect(await restored(repo)).toBe('refused.timeline')
-    expect((await backupHealth(connect, repo, '26h')).findings[0].message).toContain('--retire-timeline')
+    expect((await backupHealth(connect, repo, '26h')).findings[0].remedy).toContain(
+      `--retire-timeline ID --connect ${connect} --repo ${repo}`,
+    )
     const drill = await zkops(['backup', 'verify', '--repo', repo, '--drill', '--zookeeper', '3.9', '--json'])
     const passed = { check: 'drill', ok: true }
     expect(JSON.parse(drill.stdout)).toMatchObject({ verdict: 'valid', verified: [{}, {}, passed, passed] })

@@ -81,8 +81,8 @@ function historyIssue(backup: AssessedBackup, view: HealthView, limits: Limits):
     const position = zxid == null ? '' : ` The ensemble is at ${hex64(zxid)}.`
     return {
       severity: severityOf(confirmedHours, limits) ?? 'warning',
-      message: `timelines ${latest.live.join(' and ')} in ${repo} could each be that of the ensemble: pass the unwanted one to "zkops backup expire --retire-timeline ID"`,
-      remedy: `Run "zkops backup ls" on this repository to see which members wrote each timeline, and where it ends.${position}`,
+      message: `timelines ${latest.live.join(' and ')} in ${repo} could each be that of the ensemble`,
+      remedy: `Run "zkops backup ls" to see which members wrote each timeline, and where it ends.${position} Pass the unwanted one to "zkops backup expire --retire-timeline ID".`,
       evidence: { ...evidence, timelines: latest.live },
     }
   }
