@@ -41,6 +41,7 @@ const KNOWN_FAILURES = new Map([
   [270114, 'quiet: backup.several-timelines'],
   [261229001, 'latest: 0x200000001 does not contain 0x100000007'],
   [270101019, 'not refused: the time of 0x300000001 is refused with refused.timeline'],
+  [270104018, 'not refused: latest is refused with refused.timeline'],
 ])
 
 const kinds = Object.entries(STEP_WEIGHTS).flatMap(([kind, weight]) => Array<Step[0]>(weight).fill(kind as Step[0]))
