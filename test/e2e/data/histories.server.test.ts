@@ -210,6 +210,7 @@ test.runIf(FULL)(
     const healthy = await planResync(ensemble, 1, '--execute')
     expect(healthy.exitCode, healthy.stdout).toBe(5)
     expect(healthy.stdout).toContain('zkops ensemble divergence --trees --connect 127.0.0.1:')
+    expect(healthy.stdout).toContain('-Dzookeeper.db.autocreate=false')
     await ensemble.kill(3)
     await ensemble.start(1)
     const cure = await planResync(ensemble, 3, '--execute')

@@ -46,7 +46,7 @@ export async function objectionsTo(
     const mayDiffer = answer === 'no' && (differingIds.length === 0 || differingIds.includes(idOf(server)!))
     if (mayDiffer) {
       const evidence = `the other members do not have the same data: ${difference}`
-      objections.set(server, { evidence, remedy: `Compare their znodes first: ${TREES_COMMAND}` })
+      objections.set(server, { evidence, remedy: `To compare their znodes first, run "${TREES_COMMAND}".` })
       continue
     }
     const history = await historyOnServer(tree, server, access, work)

@@ -95,9 +95,9 @@ export async function planResync(
   const message =
     proofResult?.evidence ??
     `safe only if a quorum without this member has its writes up to ${hex64(last)} and stays up until it has rejoined; a higher zxid does not prove that, but --connect checks it`
-  const remedy =
-    proofResult?.remedy ??
+  const startAdvice =
     'Start the member with -Dzookeeper.db.autocreate=false (3.6 and later), so that it does not vote before it has the data. Remove the flag once the member is following.'
+  const remedy = proofResult?.remedy === undefined ? startAdvice : `${proofResult.remedy} ${startAdvice}`
   const resyncPlan = {
     ...movingPlan(steps, toQuarantine.map(removal)),
     loses: hasNoData ? LOSES_NOTHING : (verifiedLoss ?? loss),
