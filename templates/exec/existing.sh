@@ -27,3 +27,10 @@ keeps_variables() { [ -f "$1" ] && { [ "$1" = /etc/environment ] || ! is_package
 
 # Succeeds if the directory $2 exists and the server lacks the access $1, which is r or w. The caller defines as_reader.
 lacks_access() { [ -d "$2" ] && ! as_reader test -x "$2" -a "-$1" "$2"; }
+
+# Succeeds if the directory $1 exists, and every user can enter it.
+is_public() (
+  cd -P "$1" 2>/dev/null || exit
+  while [ -n "$(find . -maxdepth 0 -perm -o+x)" ]; do [ "$PWD" != / ] || exit 0; cd -P .. || exit; done
+  exit 1
+)

@@ -27,6 +27,7 @@ describe_variables() { ! keeps_variables "$1" || section kept-file "$1"; }
 each describe_variables "$variable_files"
 describe_directory() { ! lacks_access "${1%% *}" "${1#* }" || section closed "${1#* }"; }
 each describe_directory "$directories"
+! is_public "$conf" || section public
 
 # Prints the disks below the file system of $1. Its partitions and logical volumes lead to the same ones.
 disks_of() { lsblk -nrs -o KNAME,TYPE "$(findmnt -nv -o SOURCE -T "$1")" | sed -n "s/ disk$//p" | tr "\n" " "; }

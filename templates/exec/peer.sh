@@ -1,16 +1,22 @@
 #!/bin/sh
-# Prints how a member is installed, so that a new server can be installed like it. It follows installation.sh and settings.sh.
+# Prints how a member is installed, so that a new server can be installed like it. It follows installation.sh, existing.sh and settings.sh.
 # The script only reads. src/operations/config/joiner/peer.ts describes the output.
 # shellcheck disable=SC2012,SC2046,SC2086,SC2154 # The earlier scripts set the variables, and names of units have no spaces.
 passed="^(ZOO[A-Z0-9_]*|ZK_[A-Z_]*|JMX[A-Z0-9_]*|KAFKA_[A-Z0-9_]*|LOG_DIR|EXTRA_ARGS|CLASSPATH|JAVA_HOME|_?JAVA_(TOOL_)?OPTIONS|JDK_JAVA_OPTIONS|TZ|LANG|LC_ALL)="
 
 attributes() { stat -L -c "%a %U %G" "$1"; }
+# A directory above $1 may keep other users out, and a new host need not have it. The server's group then gets their rights.
+private_attributes() {
+  set -- "$1" $(attributes "$1")
+  if [ $((0$2 & 7)) = 0 ] || is_public "$(dirname "$1")"; then echo "$2 $3 $4"; return; fi
+  printf "%o %s %s\n" $((0$2 & ~077 | (0$2 & 7) << 3)) "$3" "$(id -gn "$user")"
+}
 variable() { printf "%s\n" "$environment" | sed -n "s/^$1=//p"; }
 group_names() { for gid do getent group "$gid" | cut -d : -f 1; done; }
 copy() {
   [ -f "$2" ] || return 0
   case $1:$(stat -L -c %A "$2") in variable-file:????-??-??) section private "$2"; return ;; esac
-  if [ -r "$2" ]; then section "$1" "$(attributes "$2")" "$2"; cat "$2"; else section private "$2"; fi
+  if [ -r "$2" ]; then section "$1" "$(private_attributes "$2")" "$2"; cat "$2"; else section private "$2"; fi
 }
 # Prints the absolute paths in the flags or settings of its input.
 paths_in() { tr " =:," "\n" | sed -n "s|^//*|/|p"; }
@@ -55,7 +61,7 @@ case $java in
   *) if [ -x "${home:-/nonexistent}/bin/java" ]; then java=$home/bin/java; else java=$(PATH=$(variable PATH); command -v java); fi ;;
 esac
 section java "$java"
-section conf "$(attributes "$conf")" "$conf"
+section conf "$(private_attributes "$conf")" "$conf"
 
 if [ -n "$service" ]; then
   script=$(fact "$service" SourcePath)

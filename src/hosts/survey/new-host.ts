@@ -95,6 +95,8 @@ export function parseNewHost(sections: readonly Pick<Section, 'kind' | 'detail' 
     keptFiles: detailsOf('kept-file'),
     /** The existing directories in which the server lacks the access that it needs. */
     closedDirectories: detailsOf('closed'),
+    /** The directory of the configuration exists, and every user can enter it. */
+    hasPublicConfDir: hasSection('public'),
     /** Why a directory cannot be given to the server's user. */
     shared: detailsOf('shared')[0],
     /** A mount point above one of the directories that is configured, but not mounted. */

@@ -16,7 +16,7 @@ export function hostNotes(servers: readonly NewServer[]): readonly string[] {
 
 /** Describes how the server is started, and what happens to the files, data and server that the host already has. */
 function effectNotes({ installer, needs: { name, unit, sharesHost } }: NewServer, host: NewHost): readonly string[] {
-  const { origin, destinations, user } = installer
+  const { origin, destinations, user, confDir } = installer
   const replacedPaths = [...host.existing]
     .filter(([path, checksum]) => checksum !== sha256(bytesOf(installer, destinations.get(path)!)))
     .map(([path]) => path)
@@ -34,6 +34,9 @@ function effectNotes({ installer, needs: { name, unit, sharesHost } }: NewServer
     ...host.keptFiles.map((path) => `keeps the existing ${path} on ${name}, in place of the member's`),
     ...host.closedDirectories.map((path) => `makes ${user} the owner of ${path} on ${name}; its group stays`),
   )
+  if (origin?.hasPrivateConfDir && host.hasPublicConfDir) {
+    notes.push(`closes ${confDir} on ${name} to other users, with its owner and group on server ${origin.id}`)
+  }
   if (host.data !== undefined) notes.push(`moves the earlier data in ${host.data} on ${name} to zkops-undo`)
   if (host.runsSample) notes.push(`stops the standalone server of ${unit} on ${name}, which no client has used`)
   for (const { config, isRunning } of sharesHost ? [] : host.neighbours) {

@@ -116,6 +116,19 @@ describeInFull('--install on a host that others have prepared', () => {
     },
   )
 
+  test.each([
+    ['confluent', '/etc/kafka'],
+    ['forking', '/opt/apache-zookeeper-bin'],
+  ] as const)("%s: keeps other users from a zoo.cfg that the member's %s hides", LIMIT, async (name, directory) => {
+    const prepare = (host: Host) => host.must(`chmod o-rwx ${directory}`)
+    await using ensemble = await deployLayout(name, { ...ONE_MEMBER, prepare })
+    const joiner = await ensemble.addHost(2)
+    expect(await operatorShell(ensemble.operator).type(ADD)).toMatch(/closes \S+ on server 2/)
+    await expectLikePeer(ensemble, ensemble.layout.unit!)
+    const { stderr } = await joiner.run(`cat ${ensemble.layout.config}`, { user: 'admin' })
+    expect(stderr).toContain('Permission denied')
+  })
+
   test("stops Debian's unused sample server, and keeps the files that it replaces", LIMIT, async () => {
     await using ensemble = await deployLayout('debian', ONE_MEMBER)
     const joiner = await ensemble.addHost(2)

@@ -42,6 +42,7 @@ interface Origin {
   readonly id: number
   readonly isByHand: boolean
   readonly hasConfDir: boolean
+  readonly hasPrivateConfDir: boolean
   readonly heapBytes?: number | null
 }
 

@@ -20,6 +20,8 @@ export interface CopiedFile extends SiteFile, PeerEntry {
 export interface CopiedDirectory extends PeerEntry {
   /** What the server may do there on the member. */
   readonly access: 'r' | 'w'
+  /** Other users cannot enter it on the member. */
+  readonly isPrivate: boolean
 }
 
 export interface CopyTarget {
@@ -109,8 +111,10 @@ function directoryOf(entry: PeerEntry, peer: Peer, moves: Moves): CopiedDirector
   let writeBits = constants.S_IWOTH
   if (isInGroup) writeBits |= constants.S_IWGRP
   if (entry.owner === peer.user) writeBits |= constants.S_IWUSR
-  const access = Number.parseInt(entry.mode, 8) & writeBits ? 'w' : 'r'
-  return { ...attributesOf(entry, peer), path: movedPath(entry.path, moves), access }
+  const mode = Number.parseInt(entry.mode, 8)
+  const access = mode & writeBits ? 'w' : 'r'
+  const isPrivate = (mode & constants.S_IXOTH) === 0
+  return { ...attributesOf(entry, peer), path: movedPath(entry.path, moves), access, isPrivate }
 }
 
 function copiedFile(file: PeerFile, peer: Peer, target: CopyTarget, isGenerated: boolean): CopiedFile {

@@ -43,7 +43,13 @@ export function peerService(
     user,
     copy,
     files: copy.files.map(({ name, bytes }) => ({ name, bytes })),
-    origin: { id, isByHand: byHand !== undefined, hasConfDir: copy.confDir !== undefined, heapBytes },
+    origin: {
+      id,
+      isByHand: byHand !== undefined,
+      hasConfDir: copy.confDir !== undefined,
+      hasPrivateConfDir: copy.confDir?.isPrivate === true,
+      heapBytes,
+    },
     requires: peerRequirements(peer, target, { copy, moves, confPaths, texts }),
     fallbackCommands,
     // A member that is replaced in place gets no unit.

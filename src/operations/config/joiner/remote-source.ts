@@ -63,7 +63,7 @@ export async function remoteSource(
   // A container has no service to copy.
   const scripts = containerOf(server)
     ? ['processes', 'settings'].map(packagedScript)
-    : [installationLibrary(), ...['settings', 'peer'].map(packagedScript)]
+    : [installationLibrary(), ...['existing', 'settings', 'peer'].map(packagedScript)]
   const { sections, failure } = await runScript(server, scripts.join('\n'), { args, signal })
   if (failure !== undefined) return failure.message
   return sourceFromSections(sections, server, config)

@@ -16,6 +16,10 @@ const UNIT_IF_MISSING = [
   `install -D -m 644 "$unit" "${UNIT_DIRECTORY}/$unit"`,
 ]
 
+/** A server replaces its zoo.cfg at every membership change, so only the directory keeps the secrets in it. */
+const closeDirectory = ({ path, owner, group, mode }: CopiedDirectory): string =>
+  `! ${call('is_public', path)} || ${call('set_directory', path, `${owner}:${group}`, mode)}`
+
 /** The functions make_accounts, install_files and install_unit. */
 export function serviceFunctions(
   copy: ServiceCopy,
@@ -37,6 +41,7 @@ export function serviceFunctions(
 
   const accounts = [...memberOf, ...groups].map((name) => call('add_group', name))
   if (memberOf.length > 0) accounts.push(call('add_user', ...memberOf))
+  if (confDir?.isPrivate) accounts.push(closeDirectory(confDir))
   if (confDir !== undefined) accounts.push(makeDirectory(confDir))
 
   return rendered('config/install-service.sh', {
