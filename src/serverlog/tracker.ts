@@ -116,14 +116,17 @@ export class Tracker {
 
   private runOf(match: Match): Run {
     const run = this.runs.of(match)
-    this.noteTime(run, match.time)
+    const { kind, launch } = match.rule
+    // A start script writes before the next run begins, so its lines do not show that the last one was still alive.
+    const isBeforeNextRun = (kind === 'banner' || launch !== undefined) && !Number.isNaN(run.lastTime)
+    this.noteTime(run, match.time, !isBeforeNextRun)
     return run
   }
 
-  private noteTime(run: Run, time: number): void {
+  private noteTime(run: Run, time: number, isFromRun: boolean = true): void {
     const facts = this.runs.factsOf(run)
     if (isLaterOrUnknown(time, facts.lastTime)) facts.lastTime = time
-    if (isLaterOrUnknown(time, run.lastTime)) run.lastTime = time
+    if (isFromRun && isLaterOrUnknown(time, run.lastTime)) run.lastTime = time
     if (Number.isNaN(run.firstTime)) run.firstTime = time
   }
 

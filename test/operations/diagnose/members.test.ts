@@ -109,6 +109,22 @@ test('a leader whose last follower is frozen is not isolated', async () => {
   expect(findings.map(({ code }) => code)).not.toContain('diagnose.isolated')
 })
 
+test("the start script's output does not show that a killed peer was running", async () => {
+  const stamped = (text: string): string => text.replace(/^(\S+) (\d\d:\d\d:\d\d),(\d+)/gm, '$1T$2.$3Z $&')
+  const banner = (at: number): string => stamped(info(at, 1, '')).replace(/Z .*/, 'Z ZooKeeper JMX enabled by default')
+  const killed = (id: number): string =>
+    stamped(starts(0, id) + joins(1, id, 3)) +
+    banner(150) +
+    stamped(info(150.4, id, 'Reading configuration from: /conf/zoo.cfg') + starts(150.5, id) + joins(151, id, 3))
+  const outage = info(100, 3, 'LOOKING') + misses(110, 3, 1) + misses(110, 3, 2) + stalls(120, 3)
+  const { findings } = await diagnoseFiles({
+    'zk1.log': killed(1),
+    'zk2.log': killed(2),
+    'zk3.log': stamped(starts(0, 3) + leads(1, 3, 2) + outage + leads(151, 3, 2)),
+  })
+  expect(findings.map(({ code }) => code)).not.toContain('diagnose.isolated')
+})
+
 test('running members that all reach no peer have a blocked election port', async () => {
   const log = (id: number): string =>
     starts(0, id) +
