@@ -16,6 +16,14 @@ const LOGIN_ADVICE = refine('diagnose.sasl', [
       'Check that the KDC in krb5.conf is running, and that the server can resolve its name and reach its port (default: 88, UDP and TCP).',
   },
   {
+    variant: 'jaas-file',
+    // Java reports a file that it may not read as missing, and the server reports both as a missing section.
+    when: /No JAAS configuration section named '(?!Client')\w+' was found|JAAS configuration section '\w+' could not be found/,
+    phrase: 'could not load its section of the JAAS file',
+    remedy:
+      "Check that the file exists, that the server's user can read it, and that it has the section in the log, without a syntax error.",
+  },
+  {
     variant: 'without-login',
     when: /does not match with any of the expected authentication scheme|server requires client SASL/,
     phrase: 'closed sessions that had no login, as configured',

@@ -221,3 +221,14 @@ test('a member without a snapshot is advised to resync', async () => {
   const { findings } = await diagnoseFiles({ 'zk.log': record(0, 1, 'INFO', 'Starting quorum peer') + failed })
   expect(findings[0]!.remedy).toMatch(/^If the other members have a quorum, resync/)
 })
+
+test('a missing JAAS section may be a file that the server cannot read', async () => {
+  const exception = "java.io.IOException: No JAAS configuration section named 'Server' was found in '/etc/zk.jaas'."
+  const log = record(0, 1, 'ERROR', 'Unexpected exception, exiting abnormally', exception)
+  const [finding] = (await diagnoseFiles({ 'zk1.log': log })).findings
+  expect(finding).toMatchObject({
+    code: 'diagnose.sasl',
+    message: expect.stringContaining('could not load its section of the JAAS file'),
+    remedy: expect.stringContaining("the server's user can read it"),
+  })
+})
