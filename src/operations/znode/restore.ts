@@ -16,6 +16,7 @@ import { membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { isCode, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
+import { quoted } from '../../support/shell-words.ts'
 import { isoTime } from '../../support/time.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import type { OfflineTree } from '../../znodes/offline.ts'
@@ -47,7 +48,7 @@ export async function rethrowSourceError(error: unknown, from: string | undefine
 export async function planRestore(connection: Connection, options: RestoreOptions): Promise<PreparedZnodes> {
   const { path, tree, prune, showSecrets = false } = options
   const realPath = connection.real(path)
-  requireFound(tree, realPath, await tree.stat(realPath))
+  await requireStored(tree, realPath, path)
   const zxid = tree.zxid === null ? null : hex64(tree.zxid)
   const parentContentOf = (parent: string) => storedParent(tree, connection.real(parent))
   const planning = await openPlanContext(
@@ -88,6 +89,16 @@ export async function planRestore(connection: Connection, options: RestoreOption
       realPath === '/' && `${connection.systemPath} is left out.`,
     ],
   })
+}
+
+/** The latest tree lacks a deleted subtree, and that is what most users want to restore. */
+async function requireStored(tree: OfflineTree, realPath: string, path: string): Promise<void> {
+  if ((await tree.stat(realPath)) !== 'missing') return
+  const error = tree.error(realPath, 'missing')
+  const hasOtherCause = tree.deletion !== undefined || tree.findings.some(({ code }) => code === 'backup.rolled-back')
+  if (hasOtherCause) throw error
+  const hint = `If it was deleted, pass --at ${quoted(`before delete ${path}`)}. ${error.hint}`
+  throw new ZkopsError(error.code, error.message, { hint })
 }
 
 /** The findings of the tree stay as they are if the ensemble cannot show whether it has had a later deletion. */
