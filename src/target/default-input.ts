@@ -35,6 +35,8 @@ export interface InputNeed {
   readonly members: 'first' | 'all' | 'only' | 'none'
   /** The output covers the other members too, so the chosen one is not announced. */
   readonly showsAll?: boolean
+  /** The command has the flag --all. */
+  readonly takesAll?: boolean
 }
 
 /**
@@ -49,11 +51,20 @@ export async function findDefaultInput(selector: Selector, need: InputNeed, targ
 
   // The files of this host come before an inventory that was only found, which may describe another ensemble.
   const isNamed = selection.name !== null || selector.inventory !== undefined
-  const localInput = isNamed || environment.ZKOPS_NO_LOCAL ? undefined : await inputOfThisHost(selector, need, targets)
-  if (localInput !== undefined) return localInput
-  if (need.members === 'none') return {}
+  if (isNamed || environment.ZKOPS_NO_LOCAL) return (await listedInput(selector, need, targets)) ?? {}
+  const localInput = await inputOfThisHost(selector, need, targets).catch(async (error: unknown) => {
+    const { OnlyInContainersError } = await import('../ensemble/discovery/choose.ts')
+    const input = error instanceof OnlyInContainersError ? await listedInput(selector, need, targets) : undefined
+    return input ?? Promise.reject(error)
+  })
+  return localInput ?? (await listedInput(selector, need, targets)) ?? {}
+}
+
+/** Undefined if no inventory applies. */
+async function listedInput(selector: Selector, need: InputNeed, targets: Resolver): Promise<DefaultInput | undefined> {
+  if (need.members === 'none') return undefined
   const listedTarget = await targets.listed(selector)
-  return listedTarget === undefined ? {} : inputOfInventory(listedTarget, need, targets)
+  return listedTarget && inputOfInventory(listedTarget, need, targets)
 }
 
 /** Like `findDefaultInput` for a reader, but never the server of this host unless it is the live target. */
@@ -141,7 +152,7 @@ function supplierOf({ process, origin, config }: FoundServer): number | undefine
 /** Empty if the inventory has no way to any member's files. Throws `usage` if the user has to choose. */
 function inputOfInventory(
   { ensemble, servers }: TargetBase,
-  { members, showsAll }: Pick<InputNeed, 'members' | 'showsAll'>,
+  { members, showsAll, takesAll }: Omit<InputNeed, 'inPlace'>,
   { onChosen }: Resolver,
 ): DefaultInput {
   const readableServers = servers.filter(({ exec, host }) => exec !== null || isLocalHost(host))
@@ -153,7 +164,7 @@ function inputOfInventory(
   const ids = readableServers.map(({ id }) => id).join(', ')
   if (members === 'only') {
     throw new ZkopsError('usage', `${ensemble} has ${servers.length} members, and this command requires --member`, {
-      hint: `Pass one of these ids to --member: ${ids}.`,
+      hint: `Pass one of these ids to --member: ${ids}.${takesAll ? ' For every member, pass --all.' : ''}`,
     })
   }
   const description = `server ${first.id} of ${ensemble} (${first.host}); --member selects one of ${ids}`

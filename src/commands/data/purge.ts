@@ -82,7 +82,11 @@ export default class DataPurge extends ChangeCommand {
   }
 
   private async purge(directory: string | undefined, typedFlags: PurgeFlags): Promise<PlanResult | ChangeResult> {
-    const flags = await this.withDefaultInput(typedFlags, [directory], { inPlace: true, members: 'only' })
+    const flags = await this.withDefaultInput(typedFlags, [directory], {
+      inPlace: true,
+      members: 'only',
+      takesAll: true,
+    })
     const hasDefaultRetention = directory === undefined && typedFlags.config === undefined
     const options = {
       directory,

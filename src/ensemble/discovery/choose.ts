@@ -173,6 +173,9 @@ export function chooseServer(report: HostReport, address: HostAddress): Choice {
   throw onlyInContainers(containers, report, address)
 }
 
+/** The host has no server of its own. */
+export class OnlyInContainersError extends ZkopsError {}
+
 /** Through ssh, this is reached only if the login cannot list the containers, or if they are pods. */
 function onlyInContainers(containers: readonly string[], { isRoot }: HostReport, address: HostAddress): ZkopsError {
   const message = `ZooKeeper runs only in a container ${placeOf(address)}`
@@ -184,7 +187,7 @@ function onlyInContainers(containers: readonly string[], { isRoot }: HostReport,
   const flags = containers.map((container) => `--connect ${container}`).join(' or ')
   const listCommand = `${containers[0]!.split(':')[0]} ps`
   const names = containers.length > 1 && !arePods ? ` "${listCommand}" shows their names.` : ''
-  return new ZkopsError('usage', message, { hint: `Pass ${flags}.${names}` })
+  return new OnlyInContainersError('usage', message, { hint: `Pass ${flags}.${names}` })
 }
 
 function severalServers(servers: readonly FoundServer[], report: HostReport, address: HostAddress): ZkopsError {

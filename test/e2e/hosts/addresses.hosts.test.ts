@@ -113,6 +113,7 @@ describeInFull('one address', () => {
     expect(await type('zkops init docker://zk2 --inventory saved.yaml --execute')).toMatch(/^ready: backups, repairs/m)
     await type('zkops data repair -c docker://zk2 --execute')
     expect(await type('zkops ensemble status --inventory saved.yaml')).toContain('3 of 3 voters synced')
+    expect(await type('cp saved.yaml zkops.yaml && zkops df && rm zkops.yaml')).toMatch(/zk1.*zk2.*zk3/s)
     await expectNothingLost(witness)
     await type('zkops ensemble status -c docker://zk9', 4)
   })
