@@ -29,7 +29,7 @@ export type ServedChain =
       /** In the order in which the server sent them. */
       readonly chain: readonly X509Certificate[]
       readonly protocol: string | null
-      /** The server aborted the handshake because the client certificate was missing or not trusted. */
+      /** The server aborted the handshake for lack of a trusted client certificate, or with `closeAfterChain` asked for one. */
       readonly refusedUs: boolean
       /** The server replied to `command`. */
       readonly replied?: true
@@ -89,6 +89,7 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
   let problem: Error | null = null
   let timedOut = false
   let replied = false
+  let wouldBeRefused = false
 
   const abort = () => {
     socket.destroy()
@@ -108,8 +109,11 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
     protocol = socket.getProtocol()
     // A client learns the server's signature algorithms only from a CertificateRequest, so having any shows that the
     // server asked for a client certificate.
-    const shouldCloseEarly = options.closeAfterChain || (options.closeIfAsked && socket.getSharedSigalgs()?.length > 0)
-    if (shouldCloseEarly && certificates.length > 0) abort()
+    const isAsked = socket.getSharedSigalgs()?.length > 0
+    const shouldCloseEarly = options.closeAfterChain || (options.closeIfAsked && isAsked)
+    if (!shouldCloseEarly || certificates.length === 0) return
+    wouldBeRefused = isAsked && options.closeAfterChain === true
+    abort()
   }
 
   const timer = setTimeout(() => {
@@ -137,7 +141,12 @@ function awaitChain(socket: TLSSocket, wire: Duplex, options: ChainOptions): Pro
       wire.destroy()
       if (options.signal?.aborted) return reject(interrupted())
       if (certificates.length > 0) {
-        const result = { state: 'tls', chain: certificates, protocol, refusedUs: problem !== null } as const
+        const result = {
+          state: 'tls',
+          chain: certificates,
+          protocol,
+          refusedUs: wouldBeRefused || problem !== null,
+        } as const
         return resolve(replied ? { ...result, replied } : result)
       }
       const routeFault = timedOut ? await (wire as Transport).routeFault?.() : null

@@ -181,7 +181,10 @@ async function probePorts(
       // A plaintext client port would log a handshake as a fault of some client.
       const mayBePlain = port.member === null && !port.certain
       if (mayBePlain && (await answersInPlaintext(port, options))) return []
-      return [{ ...port, served: await servedChain({ host: port.host, port: port.port, tls }, options) }]
+      // A member would log a client's certificate as that of a peer with a wrong name.
+      const closeAfterChain = port.kind === 'quorum' || port.kind === 'election'
+      const served = await servedChain({ host: port.host, port: port.port, tls }, { ...options, closeAfterChain })
+      return [{ ...port, served }]
     }),
   )
   // A port that need not use TLS, such as that of the AdminServer, is reported only if it does.
