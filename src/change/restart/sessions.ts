@@ -22,6 +22,9 @@ import type { RollMember } from './view.ts'
 /** Long enough for an election, and for the restart of the member that the session is connected to. */
 const SESSION_MS = 30_000
 
+/** The files of zkCli.sh may have a new password that the servers accept only after a restart, so that login is optional. */
+const hasHostLogin = ({ found }: RestartEnv): boolean => found.target.hostCredentials !== undefined
+
 export function lockCheck({ problem }: HeldLock): Check {
   const detail = problem === undefined ? `${LOCK_PATH} was held` : `only the local lock was held: ${problem}`
   return { check: 'nobody else could change the ensemble', ok: problem === undefined ? true : null, detail }
@@ -41,8 +44,7 @@ export async function lockSession(env: RestartEnv): Promise<OpenSession> {
   if (connect === '') throw new ZkopsError('server.no-port', 'no member responds')
   const options = { connect, ...access, sessionTimeoutMs: SESSION_MS, signal: env.signal }
   return holdSession(options, LOCK_PATH).catch((error) => {
-    // A login that the user has not asked for must not stop a change that works without one.
-    if (!access.sasl?.isImplicit || !isLoginFailure(error)) throw error
+    if (!hasHostLogin(env) || !isLoginFailure(error)) throw error
     return holdSession({ ...options, sasl: null }, LOCK_PATH)
   })
 }
@@ -77,6 +79,16 @@ export async function withMemberSession<T>(
   if (endpoint === null) throw noClientPort(member)
   const connect = hostPort({ host: member.address.host, port: endpoint.port })
   return withSession({ connect, ...access, signal: env.signal }, work)
+}
+
+/** Throws if the session of the lock would fail to log in, so that a plan fails like its execution. */
+export async function requireLogin(env: RestartEnv): Promise<void> {
+  const { sasl } = await rollAccess(env)
+  if (sasl == null || hasHostLogin(env) || env.observer.first.leaders.length !== 1) return
+  const held = await lockSession(env).catch((error) =>
+    isLoginFailure(error) ? Promise.reject(error) : nullUnlessFatal(error),
+  )
+  await held?.close()
 }
 
 export async function loginFailure(member: RollMember, env: RestartEnv): Promise<ZkopsError | undefined> {

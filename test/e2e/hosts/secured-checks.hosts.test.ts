@@ -79,6 +79,18 @@ describeOnHosts('an ensemble with quorum TLS and SASL', () => {
     expect(await membersWith('certs.expires', command)).toEqual(['1', '2', '3'])
   })
 
+  test("the operator's certificate causes no error in the logs of the members", async () => {
+    await ensemble.operator.write('ops.pem', authority.issue('ops', { address: null }), 'admin')
+    await ensemble.operator.write('ca.pem', authority.trustStore, 'admin')
+    const { ports } = await json('health certs --tls-ca ca.pem --tls-cert ops.pem --tls-key ops.pem')
+    expect(ports.filter(({ kind }) => kind === 'election').map(({ refusedUs }) => refusedUs)).toEqual([
+      true,
+      true,
+      true,
+    ])
+    expect(await ensemble.host(1).must('cat /opt/zookeeper/logs/*')).not.toContain('Failed to verify host')
+  })
+
   test('without host access, the generated jobs check the election ports', async () => {
     const { operator } = ensemble
     const prod = { servers: ensemble.ids.map((id) => ({ id, host: `zk${id}` })) }
@@ -113,6 +125,7 @@ describeOnHosts('an ensemble with quorum TLS and SASL', () => {
     }
     expect(await membersWith('health.login-rejected', 'ensemble status --jaas ops.jaas')).toEqual(['1'])
     expect(await json('health check --jaas wrong.jaas')).toMatchObject({ exitCode: 4 })
+    expect(await json('roll restart --member 1 --jaas wrong.jaas --dry-run')).toMatchObject({ exitCode: 4 })
   })
 
   test.runIf(FULL)('the printed remedies work while that member rejects the login', async () => {

@@ -3,7 +3,7 @@
 import { allVotersAnswer } from '../../../change/restart/gates.ts'
 import { DOWNTIME, rolloutNotes } from '../../../change/restart/rollout.ts'
 import { rolloutRefusal } from '../../../change/restart/rollout-quorum.ts'
-import { lockRefusal } from '../../../change/restart/sessions.ts'
+import { lockRefusal, requireLogin } from '../../../change/restart/sessions.ts'
 import { downtimeNotes, type RollView, votersIn } from '../../../change/restart/view.ts'
 import { type Answer, firstRefusal } from '../../../ensemble/preflight/answer.ts'
 import type { RolloutVerdict } from '../../../ensemble/preflight/rollout.ts'
@@ -81,6 +81,7 @@ export async function checkRoll(
     rollPreflight(view, steps, surveys, roll),
     checkPaths(view, ids, roll, surveys),
     judgeContainers(ids, roll),
+    requireLogin(roll),
   ])
   // This refusal was deferred by `refusalBeforePreflight`. It stands unless the roll repairs the handshakes.
   if (unhealthy !== null && !preflight.repairNeedsOutage) return refusedRoll(unhealthy)
