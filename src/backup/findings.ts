@@ -12,7 +12,7 @@ export const BACKUP_FINDINGS = {
     cause: 'The member purged its logs before they were backed up, or caught up through a snapshot sync.',
     evidence: 'The zxids on both sides of the gap.',
     remedy:
-      'Back up more often than the logs are purged. In an ensemble, fill the gap: back up a member that still has these logs with "zkops backup create".',
+      'Back up more often than the logs are purged. In an ensemble, fill the gap: back up another member, which may still have these logs, with "zkops backup create --member ID".',
     source,
   },
   'backup.discarded': {

@@ -52,7 +52,15 @@ function runText({ line, alone }: Extract<Way, { line: string }>, endsText: bool
 
 function wayToHosts(invocation: Invocation): Way | undefined {
   const { selection, widerAddress, command, argv } = invocation
-  if (selection?.inventory !== undefined) return { instruction: `set "${SUDO_EXEC}" in ${selection.inventory}` }
+  if (selection?.inventory !== undefined) {
+    const { inventory, servers } = selection
+    const hasExec = servers.length > 0 && servers.every(({ exec }) => exec !== null)
+    return {
+      instruction: hasExec
+        ? `check that exec in ${inventory} reaches each member`
+        : `set "${SUDO_EXEC}" in ${inventory}`,
+    }
+  }
   if (widerAddress === undefined) {
     const hasAddress = selection?.source === 'host'
     return hasAddress ? { instruction: 'check that each member can be reached like the one in the address' } : undefined

@@ -23,7 +23,7 @@ test('repeats a command with root only if it lacked root and that may help', () 
 })
 
 test.each([
-  ['inventory', [], /^Set "exec: ssh .*" in \/etc\/zkops\.yaml\.$/],
+  ['inventory', [], /^Check that exec in \/etc\/zkops\.yaml reaches each member\.$/],
   ['address', [], /^Check that each member can be reached like the one in the address\.$/],
   ['port', ['-c', 'zk1:2181', '--yes'], /^Run: zkops roll restart --connect ssh:\/\/zk1\/clientPort=2181 --sudo$/],
   ['member', ['--member', '2', '--sudo'], /^Run: zkops roll restart --member 2 --connect ssh:\/\/zk1 --sudo$/],
@@ -34,6 +34,13 @@ test.each([
   ],
 ])('a roll by %s with %j learns how to reach the hosts', (route, argv, advice) => {
   expect(completeText(NEEDS_HOSTS, { ...RUNS[route], command: 'roll:restart', argv })).toMatch(advice)
+})
+
+test('only an inventory that lacks an exec is told to set it', () => {
+  const selection = { ...RUNS.inventory.selection, servers: [{ id: 1, exec: null }] }
+  expect(completeText(NEEDS_HOSTS, { ...RUNS.inventory, selection })).toMatch(
+    /^Set "exec: ssh .*" in \/etc\/zkops\.yaml\.$/,
+  )
 })
 
 test.each([

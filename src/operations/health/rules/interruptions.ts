@@ -137,7 +137,8 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     cause: 'The server was restarted manually, or crashed and was restarted by its supervisor.',
     evidence:
       'The counter that was reset. With --changes, the restart that ends a reported outage is only a note. Repeated crashes are detected only with access to the host, or with the metrics of 3.6 or later.',
-    remedy: 'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill.',
+    remedy:
+      'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill. A maintenance window hides planned ones: zkops help maintenance',
     source:
       'process counters and the uptime (3.6 and later), or the process start time with access to the host; otherwise packets_received, if the leader is unchanged',
     needs: allOf(reports('packets_received'), earlierSample),
