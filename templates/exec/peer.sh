@@ -7,9 +7,9 @@ passed="^(ZOO[A-Z0-9_]*|ZK_[A-Z_]*|JMX[A-Z0-9_]*|KAFKA_[A-Z0-9_]*|LOG_DIR|EXTRA_
 attributes() { stat -L -c "%a %U %G" "$1"; }
 # A directory above $1 may keep other users out, and a new host need not have it. The server's group then gets their rights.
 private_attributes() {
-  set -- "$1" $(attributes "$1")
-  if [ $((0$2 & 7)) = 0 ] || is_public "$(dirname "$1")"; then echo "$2 $3 $4"; return; fi
-  printf "%o %s %s\n" $((0$2 & ~077 | (0$2 & 7) << 3)) "$3" "$(id -gn "$user")"
+  mode=0$(stat -L -c %a "$1")
+  if [ $((mode & 7)) = 0 ] || is_public "$(dirname "$1")"; then attributes "$1"; return; fi
+  printf "%o %s %s\n" $((mode & ~077 | (mode & 7) << 3)) "$(stat -L -c %U "$1")" "$(id -gn "$user")"
 }
 variable() { printf "%s\n" "$environment" | sed -n "s/^$1=//p"; }
 group_names() { for gid do getent group "$gid" | cut -d : -f 1; done; }
