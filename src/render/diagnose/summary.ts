@@ -52,13 +52,15 @@ export function latestEventLines(result: DiagnoseResult): readonly string[] {
 
 /** The latest start of a server whose pod, container or host does not record why it went down. */
 function restartText({ collections }: DiagnoseResult): string | undefined {
-  const [member] = (collections?.at(-1)?.members ?? [])
+  const members = collections?.at(-1)?.members ?? []
+  const [member] = members
     .filter(({ restart, startedAt }) => restart?.kind === 'unrecorded' && startedAt !== undefined)
     .sort((a, b) => startTimeOf(b) - startTimeOf(a))
   if (member?.restart === undefined) return undefined
   const { reason, remedy } = member.restart
   const time = clockText(new Date(startTimeOf(member)).toISOString())
-  return printable(`Latest restart: ${time} UTC; server ${member.id}; ${reason}. ${remedy}`)
+  const isLatest = !members.some((other) => startTimeOf(other) > startTimeOf(member))
+  return printable(`${isLatest ? 'Latest' : 'Earlier'} restart: ${time} UTC; server ${member.id}; ${reason}. ${remedy}`)
 }
 
 function expiryText({ latestExpiry }: DiagnoseResult): string | undefined {

@@ -33,13 +33,14 @@ const POD = entered('kubectl exec -i {pod} -- sh -c')
 const CONTAINER = entered('docker exec -i {host} sh -c')
 
 /** Server 3 has been running since second 1000, unless `host` says otherwise. */
-async function collect(log: string | undefined, host: object): Promise<DiagnoseResult> {
+async function collect(log: string | undefined, host: object, peer: object = {}): Promise<DiagnoseResult> {
   const states = ['leading', 'following', 'following']
   const files = checked(
     states.map((state, i) => ({ state, log: i === 2 ? log : undefined })),
     at(5000),
   )
   const manifest = { ...JSON.parse(String(files['zkops-bundle.json'])), since: at(0) }
+  Object.assign(manifest.members[1], peer)
   Object.assign(manifest.members[2], { startedAt: at(1000) }, host)
   const result = await diagnoseFiles({ ...files, 'zkops-bundle.json': JSON.stringify(manifest) })
   await expectValid('diagnose', result)
@@ -74,6 +75,11 @@ test.each([
   expect(faultsOf(result)).toEqual(faults)
   expect(textOf(result)).toMatch(words)
   expect(result.recovery).toEqual([])
+})
+
+test('a restart is not called the latest if a peer has started since', async () => {
+  const result = await collect(undefined, { restart: podRecord({}, POD) }, { startedAt: at(2000) })
+  expect(textOf(result)).toMatch(/^Earlier restart: .*server 3/m)
 })
 
 test('the latest incident comes first, whichever source shows it', async () => {
