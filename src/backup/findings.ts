@@ -65,7 +65,7 @@ export const BACKUP_FINDINGS = {
     summary: 'Archived proposals may have been discarded by the ensemble.',
     cause: 'A later epoch exists, but no backup shows the zxid that its leader continued from.',
     evidence: 'The undecided zxid range.',
-    remedy: 'Back up a member that has the logs of both epochs with "zkops backup create".',
+    remedy: 'Back up a member that has the logs of both epochs with "zkops backup create --member ID".',
     source,
   },
   'backup.unconfirmed': {
@@ -94,7 +94,7 @@ export const BACKUP_FINDINGS = {
     summary: 'An object in the repository is damaged or missing.',
     cause: 'The storage changed or lost it, or it was deleted.',
     evidence: 'The key of the object and the failed check.',
-    remedy: 'Delete the object, then back up a member that still has the data with "zkops backup create".',
+    remedy: 'Delete the object, then back up a member that still has the data with "zkops backup create --member ID".',
     source,
   },
   'backup.digest': {
