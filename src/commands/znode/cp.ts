@@ -1,4 +1,6 @@
 import * as Args from '@oclif/core/args'
+import * as Flags from '@oclif/core/flags'
+import { parseAcl } from '../../change/znodes/parse-acl.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions, optionsAt } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
@@ -24,6 +26,11 @@ export default class ZnodeCp extends ZnodeChangeCommand {
     target: Args.string({ description: 'path of the copy, or of its parent if it ends with "/"', required: true }),
   }
   static override flags = {
+    acl: Flags.string({
+      summary:
+        'ACL of the znodes that an upload creates, as scheme:id:perms entries separated by commas (default: world:anyone:cdrwa).',
+      helpValue: '<acl>',
+    }),
     'on-conflict': onConflict({ default: 'overwrite' }),
     ...SECRETS,
     ...accept('masked-acl', 'sequence-counter', 'data-version'),
@@ -39,6 +46,7 @@ export default class ZnodeCp extends ZnodeChangeCommand {
       ...this.changeOptions(flags),
       ...locations,
       typed: args,
+      newAcl: flags.acl === undefined ? undefined : parseAcl(flags.acl),
       onConflict: flags['on-conflict'],
       showSecrets: flags['show-secrets'],
       ensembles: { source: ensembleOf(locations.source), target: ensembleOf(locations.target) },

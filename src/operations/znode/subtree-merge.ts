@@ -3,8 +3,9 @@
  * handled by the --on-conflict policy. A redacted znode is one whose secret value the export has left out.
  */
 
-import { OPEN, PERM, sameAcl, withoutMasked } from '../../change/znodes/acl.ts'
+import { PERM, sameAcl, withoutMasked } from '../../change/znodes/acl.ts'
 import {
+  type Acl,
   type Content,
   type FoundZnode,
   isEphemeral,
@@ -33,13 +34,15 @@ export class SubtreeMerge {
   private readonly planning: PlanContext
   private readonly onConflict: ConflictPolicy
   private readonly readAt: string | undefined
+  private readonly newAcl: readonly Acl[]
   /** A znode with a redacted value is not created, so its descendants have no parent. */
   private omittedPath: string | undefined
 
-  constructor(planning: PlanContext, onConflict: ConflictPolicy, readAt: string | undefined) {
+  constructor(planning: PlanContext, onConflict: ConflictPolicy, readAt: string | undefined, newAcl: readonly Acl[]) {
     this.planning = planning
     this.onConflict = onConflict
     this.readAt = readAt
+    this.newAcl = newAcl
   }
 
   /** Returns no promise if there is nothing to plan, which saves the caller an await. */
@@ -52,7 +55,7 @@ export class SubtreeMerge {
     if (sourceZnode.data === undefined || this.isOmitted(live.path)) return this.planRedacted(sourceZnode, live)
     if (live.state !== 'missing') return this.planExisting(sourceZnode, live)
 
-    const content = contentOf(sourceZnode, live)
+    const content = contentOf(sourceZnode, live, this.newAcl)
     if (!access.grants(content.acl, PERM.read | PERM.delete)) record(this.guarded, live.path)
     return planner.create(live.path, content)
   }
@@ -84,7 +87,7 @@ export class SubtreeMerge {
 
   private planExisting(sourceZnode: ZnodeRecord, live: LiveZnode): Promise<void> {
     const { planner, observed, earlier } = this.planning
-    const content = contentOf(sourceZnode, live)
+    const content = contentOf(sourceZnode, live, this.newAcl)
     const isWritable = isFound(live) && !live.unreadable && !isEphemeral(live)
     // An interrupted run has created this znode with a temporary ACL, so it is completed under any policy.
     if (isWritable && earlier.isProvisional(live)) return planner.update(live, content)
@@ -108,9 +111,9 @@ export class SubtreeMerge {
   }
 }
 
-function contentOf(sourceZnode: ZnodeRecord, live: LiveZnode): Content {
+function contentOf(sourceZnode: ZnodeRecord, live: LiveZnode, newAcl: readonly Acl[]): Content {
   if (sourceZnode.acl !== undefined) return sourceZnode as Content
-  return { type: 'persistent', data: sourceZnode.data ?? live.data ?? null, acl: live.acl ?? OPEN }
+  return { type: 'persistent', data: sourceZnode.data ?? live.data ?? null, acl: live.acl ?? newAcl }
 }
 
 /** A znode that already has the content is not a conflict, so that an import can be repeated. */

@@ -1,9 +1,10 @@
 /* Plans the writes that put a subtree on an ensemble, for "znode import" and "znode cp". */
 
+import { OPEN } from '../../change/znodes/acl.ts'
 import { CREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
-import { rebase } from '../../change/znodes/model.ts'
+import { type Acl, rebase } from '../../change/znodes/model.ts'
 import { emptyParent } from '../../change/znodes/planner.ts'
 import { lookUp } from '../../change/znodes/read.ts'
 import { record, type Tally, tally, tallyText } from '../../change/znodes/tally.ts'
@@ -26,6 +27,7 @@ export interface SubtreeSource {
   readonly root: string
   /** In tree order. A record without an ACL keeps that of an existing znode, and with null data also its value. */
   readonly records: AsyncIterable<ZnodeRecord> | Iterable<ZnodeRecord>
+  readonly lacksAcls?: boolean
   /** The time of the records that have none of their own. */
   readonly readAt?: string
   /** Called after the last record. */
@@ -36,6 +38,8 @@ export interface SubtreeOptions extends ChangeOptions {
   /** The path that the root of the source gets. */
   readonly path: string
   readonly onConflict: ConflictPolicy
+  /** For new znodes whose source has no ACL. Default: the open ACL. */
+  readonly newAcl?: readonly Acl[] | undefined
 }
 
 /** The whole source is read into the plan, so nothing is written if any part of it is invalid. */
@@ -44,7 +48,7 @@ export async function planSubtree(
   source: SubtreeSource,
   options: SubtreeOptions,
 ): Promise<PreparedZnodes> {
-  const { path, onConflict } = options
+  const { path, onConflict, newAcl = OPEN } = options
   const planning = await openPlanContext(
     connection,
     { kind: source.kind, path, key: source.key, parents: emptyParent },
@@ -55,7 +59,7 @@ export async function planSubtree(
 
   const systemPaths = tally<string>()
   const records = rebasedRecords(connection, source, path, systemPaths)
-  const merge = new SubtreeMerge(planning, onConflict, source.readAt)
+  const merge = new SubtreeMerge(planning, onConflict, source.readAt, newAcl)
   for await (const [sourceZnode, live] of lookUp(connection, records, ({ data }) => data?.length ?? 0)) {
     planning.tick()
     const pending = merge.plan(sourceZnode, live)
@@ -66,13 +70,19 @@ export async function planSubtree(
   const descendantRefusal = systemPath === undefined ? undefined : systemRefusal(connection, systemPath)
   const refused = descendantRefusal ?? merge.refusal()
   const extras = source.extras()
+  const needsAcl =
+    source.lacksAcls && options.newAcl === undefined && planning.observed.newAccess.notes('exceeding').length > 0
   return prepare(planning, {
     ...extras,
     refused: extras.refused ?? refused,
     // Another client may create a missing ancestor in the meantime.
     isHarmless: (conflict) => !isWithin(conflict.path, path) && conflict.reason === CREATED,
     findings: [...mergeFindings(merge), ...(extras.findings ?? [])],
-    notes: [...(extras.notes ?? []), ...mergeNotes(merge)],
+    notes: [
+      ...(extras.notes ?? []),
+      ...mergeNotes(merge),
+      needsAcl && 'Files have no ACL. To protect the new znodes, pass --acl.',
+    ],
   })
 }
 

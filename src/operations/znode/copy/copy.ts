@@ -27,6 +27,11 @@ type Work<T> = (prepared: PreparedZnodes) => Promise<T>
 /** Plans the copy, and passes it to `work` while its sessions are open. Throws `usage`, `input.*` and `server.*`. */
 export async function withCopy<T>(options: CopyOptions, work: Work<T>): Promise<T> {
   const { source, target } = options
+  if (options.newAcl !== undefined && source.ensemble !== null) {
+    throw new ZkopsError('usage', '--acl applies only to an upload of local files', {
+      hint: 'A copy of znodes keeps their ACLs. To change those afterwards, use "zkops znode setacl".',
+    })
+  }
   if (target.ensemble === null) return withDownload(options, work)
   if (source.ensemble === null) return withUpload(options, work)
   if (source.ensemble === target.ensemble) return withCopyWithinEnsemble(options, work)

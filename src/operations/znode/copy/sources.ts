@@ -96,5 +96,5 @@ export function fileSource(root: string, packetBytes: number): SubtreeSource {
     const why = `the size of ${tallyText(oversized, 'file')} exceeds ${packetBytes} bytes. If the servers have a higher jute.maxbuffer, pass --jute-maxbuffer`
     return { base: { source }, refused: refusal('value-too-large', why) }
   }
-  return { kind: KIND, key: source, root: '/', records: records(), extras }
+  return { kind: KIND, key: source, root: '/', records: records(), lacksAcls: true, extras }
 }
