@@ -1,5 +1,6 @@
 import type { CertificateView } from '../../config/security/certificate.ts'
 import type { CertsResult, PortCertificates, StoreCertificates } from '../../operations/health/certs/check.ts'
+import { distinctBy } from '../../support/group.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'
 import { orDash } from '../common/amounts.ts'
@@ -11,7 +12,9 @@ const HEAD = ['SERVER', 'SOURCE', 'CERTIFICATE', 'NAMES', 'EXPIRES', 'DAYS']
 
 export function certsText(result: CertsResult, style: Style): string {
   const { color } = style
-  const { ports, stores, findings } = result
+  const { ports, findings } = result
+  // The client port and the quorum often share their files.
+  const stores = distinctBy(result.stores, ({ member, file, state }) => `${member} ${state} ${file}`)
   const status = color[STATUS_COLORS[result.status]](result.status.toUpperCase())
   const name = result.ensemble === null ? 'files' : printable(result.ensemble)
   const tlsPortCount = ports.filter(({ state }) => state === 'tls').length
