@@ -40,8 +40,11 @@ export function judge(
 
 /** The window in which the member took its role since the previous run. A restart or an election resets the uptime. */
 function windowOfRole(member: ObservedMember | null, view: HealthView, windows: readonly Silence[]): Silence | null {
-  if (member === null || !view.hasNewRole(member)) return null
-  const roleStartMs = view.at.getTime() - member.answer!.metrics.get('uptime')!
+  const uptimeMs = member?.answer?.metrics.get('uptime')
+  if (member === null || uptimeMs == null || view.before === null) return null
+  const roleStartMs = view.at.getTime() - uptimeMs
+  // A member that was added since then has no sample of its own.
+  if (roleStartMs <= Date.parse((view.lastSample(member) ?? view.before).at)) return null
   return windows.find(({ from, until }) => roleStartMs >= Date.parse(from) && roleStartMs < Date.parse(until)) ?? null
 }
 
