@@ -68,6 +68,9 @@ export interface Report extends Pick<QueryResult, 'unreported'> {
   readonly via: 'admin' | '4lw' | null
 }
 
+const TLS_PORT_HINT =
+  'To include the TLS port, pass --tls-ca, and --tls-cert and --tls-key if it requires a client certificate. For Java stores, pass --client-config.'
+
 const relayFailure = (why: string): Unreported => ({ why, setting: null, relayFailed: true })
 
 const unanswered = (why: string): QueryResult => ({ answer: null, unreported: [{ why, setting: null }] })
@@ -216,6 +219,8 @@ async function queryPort(
     return { text, secure: tls !== null, localPort }
   } catch (error) {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return error instanceof RelayError ? relayFailure(error.message) : { why: error.message, setting: null }
+    if (error instanceof RelayError) return relayFailure(error.message)
+    const lacksTlsSettings = tls !== null && context.tls === null
+    return { why: error.message, setting: null, hint: lacksTlsSettings ? TLS_PORT_HINT : undefined }
   }
 }

@@ -286,6 +286,7 @@ test('queries both client ports, and reports no disconnected session if one of t
     const id = hex(session.id)
     const blind = await ask('sessions', ['--connect', ensemble.connect, '--heavy'])
     expect(blind).toMatchObject({ exitCode: 1, codes: [expect.stringMatching(/^clients\.not-told/)] })
+    expect(blind.result.findings[0].remedy).toContain('To include the TLS port')
     expect(blind.result.sessions).toMatchObject([{ id, client: null, ephemerals: 1 }])
     const seen = await ask('sessions', ['--connect', `localhost:${securePort}`, ...material, '--heavy'])
     expect(seen).toMatchObject({ exitCode: 0, codes: [] })
