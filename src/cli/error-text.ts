@@ -65,7 +65,11 @@ function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsErr
     const message = stripOclifWrapper(thrown.message)
     return message === thrown.message ? thrown : new ZkopsError(thrown.code, message, { hint: thrown.hint ?? helpHint })
   }
-  const path = (thrown as NodeJS.ErrnoException | null)?.path
+  const { path, syscall } = (thrown ?? {}) as NodeJS.ErrnoException
+  if (syscall === 'uv_cwd') {
+    const hint = 'Change to a directory that exists, and repeat the command.'
+    return new ZkopsError('input.missing', 'the working directory no longer exists', { hint })
+  }
   if (path !== undefined) {
     const pathError = fileError(thrown, path)
     if (pathError instanceof ZkopsError) return pathError

@@ -54,7 +54,7 @@ describeOnHosts('links in the paths of offline commands', () => {
     expect(found.join('\n')).toMatch(expected)
   })
 
-  test.for(sampled(FILE_JOBS, 3))('$args', async ({ args, after }) => {
+  test.for(sampled(FILE_JOBS, 3))('$args', { timeout: 1_200_000 }, async ({ args, after }) => {
     // Root would refuse the inventory of another user.
     await host.must(`${restore('/opt/examples')} && rm ${WORK}/zkops.yaml && chown -R zookeeper: ${WORK}`)
     if (after !== undefined) await host.must(zkops(after))

@@ -100,3 +100,9 @@ test.each([
 ])('%s %s names the order of its znode and files if they are swapped', async (...args) => {
   expect((await zkops(args)).stderr).toContain('The order of the arguments is')
 })
+
+test('a deleted working directory is no bug', () => {
+  const thrown = Object.assign(new Error('ENOENT: no such file or directory'), { code: 'ENOENT', syscall: 'uv_cwd' })
+  const { exitCode, json } = describeError(thrown, { bin: 'zkops' })
+  expect([exitCode, json.error.message]).toEqual([3, 'the working directory no longer exists'])
+})
