@@ -89,7 +89,8 @@ describeInFull('a member that the inventory lacks', () => {
 
   test('is reached in its pod', OPTIONS, async () => {
     await using network = await startNetwork()
-    const { exits } = await startPodCluster(network, 'Parallel')
+    await using cluster = await startPodCluster(network, 'Parallel')
+    const { exits } = cluster
     const saved = await exits(0, 'rm -f zkops.yaml; zkops init kubectl://zk-0 --execute')
     expect(saved).toContain('the chart or operator owns the membership')
     await exits(0, "sed -i '/id: 3/d' zkops.yaml && ! grep zk-2 zkops.yaml")
