@@ -138,7 +138,7 @@ export const INTERRUPTION_RULES: readonly Rule[] = [
     evidence:
       'The counter that was reset. With --changes, the restart that ends a reported outage is only a note. Repeated crashes are detected only with access to the host, or with the metrics of 3.6 or later.',
     remedy:
-      'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill. A maintenance window hides planned ones: zkops help maintenance',
+      'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill. Before a planned one, start a maintenance window.',
     source:
       'process counters and the uptime (3.6 and later), or the process start time with access to the host; otherwise packets_received, if the leader is unchanged',
     needs: allOf(reports('packets_received'), earlierSample),
