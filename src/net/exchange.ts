@@ -14,6 +14,10 @@ import { openTransport, RelayError, type Transport, type TransportOptions, type 
 
 const MAX_RESPONSE_BYTES = 16 << 20
 
+/** The end of each hint that tells the user to pass TLS settings. */
+export const TLS_FLAGS_ADVICE =
+  '--tls-ca, and --tls-cert and --tls-key if the server requires a client certificate. For Java stores, pass --client-config.'
+
 /** The certificates and the key are file contents, not paths. */
 export interface TlsMaterial {
   readonly ca?: string | Buffer | undefined

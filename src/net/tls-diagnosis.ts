@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { attempt, isCode } from '../support/errors.ts'
 import { type HostPort, hostPort } from '../support/host-port.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from './admin/four-letter.ts'
-import type { Endpoint, ExchangeOptions } from './exchange.ts'
+import { type Endpoint, type ExchangeOptions, TLS_FLAGS_ADVICE } from './exchange.ts'
 import { isKeeperReply } from './observe/keeper.ts'
 import { servedChain } from './served-chain.ts'
 
@@ -13,8 +13,7 @@ export interface TlsProblem {
 }
 
 const HINTS = {
-  enable:
-    'Pass --tls-ca, and --tls-cert and --tls-key if the server requires a client certificate. For Java stores, pass --client-config.',
+  enable: `Pass ${TLS_FLAGS_ADVICE}`,
   disable: "Remove the TLS settings, or connect to the server's secureClientPort.",
   name: 'Connect to a name that is in the certificate, or pass that name with --tls-servername.',
   trust:

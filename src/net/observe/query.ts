@@ -11,7 +11,7 @@
 import { ZkopsError } from '../../support/errors.ts'
 import { queryAdmin } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
-import { remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
+import { remainingTimeoutMs, TLS_FLAGS_ADVICE, type TlsMaterial } from '../exchange.ts'
 import { RelayError } from '../transport.ts'
 import { isKeeper, KEEPER } from './keeper.ts'
 import { type ObservedMember, type ObserveOptions, routeFailureOf } from './model.ts'
@@ -68,8 +68,7 @@ export interface Report extends Pick<QueryResult, 'unreported'> {
   readonly via: 'admin' | '4lw' | null
 }
 
-const TLS_PORT_HINT =
-  'To include the TLS port, pass --tls-ca, and --tls-cert and --tls-key if it requires a client certificate. For Java stores, pass --client-config.'
+const TLS_PORT_HINT = `To include the TLS port, pass ${TLS_FLAGS_ADVICE}`
 
 const relayFailure = (why: string): Unreported => ({ why, setting: null, relayFailed: true })
 
