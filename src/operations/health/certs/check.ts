@@ -48,7 +48,7 @@ export interface CertsOptions {
 export interface PortCertificates extends Omit<TlsPort, 'certain'> {
   readonly state: 'tls' | 'plain' | 'closed' | 'silent' | 'unreachable'
   readonly protocol: string | null
-  /** @description The port requires a trusted client certificate, and zkops presented none that it trusts. */
+  /** @description The port requires a trusted client certificate, and zkops presented none that it trusts. A quorum or election port gets none, and counts if it asks for one. */
   readonly refusedUs: boolean
   /** @description Why no certificate was received. */
   readonly reason: string | null
