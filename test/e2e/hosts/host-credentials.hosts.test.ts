@@ -205,15 +205,16 @@ describeInFull('the client settings of zkCli.sh', { timeout: 900_000 }, () => {
     // Commands that work without a login do not fail with one that nobody has asked for.
     await ensemble.host(1).write(jaas, login('outdated'))
     await member.type(atTerminal('sudo zkops status'))
-    if (!isRequired) {
+    if (isRequired) {
+      expect(await member.type('sudo zkops ls /', 4)).toContain('the server rejected the credentials')
+      await member.type('sudo zkops status --host-credentials', 4)
+    } else {
       expect(await member.type(atTerminal('sudo zkops ls /'))).toMatch(/Continuing without the login.*private/s)
-      // A restart is what applies a changed password.
-      await ensemble.host(1).write('/etc/zookeeper/server.jaas', `Server { ${MODULE} user_ops="outdated"; };\n`)
-      await operator.type('zkops roll restart --accept downtime --settle 1s --execute')
-      expect(await operator.type('zkops get /private')).toContain('value')
-      return
     }
-    expect(await member.type('sudo zkops ls /', 4)).toContain('the server rejected the credentials')
-    await member.type('sudo zkops status --host-credentials', 4)
+
+    // A restart is what applies a changed password.
+    await ensemble.host(1).write('/etc/zookeeper/server.jaas', `Server { ${MODULE} user_ops="outdated"; };\n`)
+    await operator.type('zkops roll restart --accept downtime --settle 1s --execute')
+    expect(await operator.type('zkops get /private')).toContain('value')
   })
 })
