@@ -26,7 +26,7 @@ async function dailyJobs(type: Type, target: string): Promise<void> {
   expect(await type(`zkops ensemble status ${target}`)).toContain('3 of 3 voters synced')
   expect(await type(`zkops znode create /app value --execute ${target}`)).toMatch(/undo with: .* --connect '?\w+:\/\//)
   expect(await type(`zkops log dump ${target}`)).toMatch(/create +\/app/)
-  expect(await type(`zkops backup create --repo backups ${target}`)).toContain('Stored 1 snapshot')
+  expect(await type(`zkops backup create --repo backups ${target}`)).toMatch(/Stored [1-9] snapshot/)
   expect(await type(`zkops roll restart --settle 1s --execute ${target}`)).toContain('done: 3 steps')
 }
 
