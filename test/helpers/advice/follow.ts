@@ -31,6 +31,9 @@ const REFUSED = 5
 /** A command that reports findings has done its work. */
 const PASSING_EXITS: readonly (number | null)[] = [0, 1]
 const UNREACHABLE = 4
+/** These commands write the inventory or the password file of later steps. addresses.hosts.test.ts executes such steps in order. */
+const WRITES_INPUT = /^(config:inventory:init|reconfig:enable)$/
+const LACKS_INPUT: readonly (number | null)[] = [2, 3]
 /** The test has stopped or cut off the servers, which is no fault of the advice. */
 const NO_ANSWER = /^server\.(refused|timeout|closed|connection-loss)$/
 const MAX_REFUSALS = 5
@@ -75,12 +78,12 @@ async function follow(path: Path): Promise<void> {
   const commands = printedCommands(path.advice)
   if (commands.length === 0) record(path, { outcome: 'no command' })
   if (hasUnlistedCommand(path)) report(path, 'a command, but the code is listed as having no command')
-  let isAfterChange = false
+  const planned: PrintedCommand[] = []
   for (const command of commands) {
     const exception = exceptionFor(command, path.run)
     if (exception !== undefined) record(path, { outcome: 'excepted', command: lineOf(command), exception })
-    else if (isNew(command, path)) await runCommand(command, path, isAfterChange)
-    isAfterChange ||= 'execute' in command.syntax.flags
+    else if (isNew(command, path)) await runCommand(command, path, planned)
+    if ('execute' in command.syntax.flags) planned.push(command)
   }
 }
 
@@ -97,13 +100,15 @@ function isNew({ syntax, flags }: PrintedCommand, { from, subject, reasons }: Pa
   return !isKnown
 }
 
-/** An earlier change of the same advice has only been planned, so a command after it may still be refused. */
-async function runCommand(command: PrintedCommand, path: Path, isAfterChange: boolean): Promise<void> {
+/** The earlier changes of the same advice have only been `planned`, so the command may still be refused or lack their files. */
+async function runCommand(command: PrintedCommand, path: Path, planned: readonly PrintedCommand[]): Promise<void> {
   const started = Date.now()
   const result = await path.run.again(harmlessWords(command), command.sudo, typedPassword(command, path.run))
   const reason = PASSING_EXITS.includes(result.exitCode) ? undefined : reasonOf(result)
   const isRefused = result.exitCode === REFUSED && reason !== undefined
-  const problem = isRefused && isAfterChange ? undefined : problemOf(result, reason, path.reasons)
+  const isAfterChange = planned.length > 0
+  const lacksInput = LACKS_INPUT.includes(result.exitCode) && planned.some(({ syntax }) => WRITES_INPUT.test(syntax.id))
+  const problem = lacksInput || (isRefused && isAfterChange) ? undefined : problemOf(result, reason, path.reasons)
   const outcome = problem ?? (isRefused ? 'new refusal' : 'passed')
   const { exitCode } = result
   followedCodes.add(path.subject)
