@@ -44,6 +44,8 @@ const PRINTS_NO_ADVICE = /^$|^(help|explain|schema|completion|demo|shell|znode:g
 /** Any place counts, however it is worded, so that one which zkops does not recognise is found. */
 const PLACE_BEFORE = /(?:(?:^|[.:→] |\n *)On [^\n]*|\b[Rr]un on [^\n:]+|\brun on \S+)$/
 const PLACE_AFTER = /^(?:'[^']*'|[^'"])*?"? (?:# )?on /
+/** These words end the place that an earlier sentence of the line has given. */
+const THIS_MACHINE = /from this machine, run$/
 const PLACEHOLDER = /^[A-Z]/
 
 /** A command stands in double quotes, after a colon or a parenthesis, or at the start of a line. */
@@ -71,7 +73,9 @@ export function printedCommands(text: string): PrintedCommand[] {
     const command = parsePrinted(shellWords(line).words)
     if (command === undefined) return further
     const end = index + whole.length - rest!.length + line.length
-    const hasPlace = PLACE_BEFORE.test(text.slice(0, index)) || PLACE_AFTER.test(line + text.slice(end, end + 8))
+    const before = text.slice(0, index)
+    const followsPlace = PLACE_BEFORE.test(before) && !THIS_MACHINE.test(before)
+    const hasPlace = followsPlace || PLACE_AFTER.test(line + text.slice(end, end + 8))
     return [{ ...command, sudo, line, hasPlace, isExample: text.endsWith('Example', index) }, ...further]
   })
 }
