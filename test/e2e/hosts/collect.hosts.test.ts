@@ -71,10 +71,8 @@ describeOnHosts('diagnose --collect', () => {
     try {
       const { findings, cause } = await diagnosis()
       const report = findings.slice(0, 8).map(({ severity, code, message }) => `${severity} ${code}: ${message}`)
-      // A member with a full disk may serve again from memory. The warning not to stop it then precedes the incident.
-      const hasUnsavedTree = name === 'full-disk' && cause === 'data.save-tree'
-      expect(findings[hasUnsavedTree ? 1 : 0], report.join('\n')).toMatchObject(expected)
-      if (!hasUnsavedTree) expect(cause).toBe(expected.code)
+      expect(findings[0], report.join('\n')).toMatchObject(expected)
+      expect(cause).toBe(expected.code)
     } finally {
       await repair()
     }
