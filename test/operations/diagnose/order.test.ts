@@ -17,3 +17,34 @@ test('a warning not to stop a server comes first, and is not the cause of its ot
     ['health.client-port', 'diagnose.client-port'],
   ])
 })
+
+const unsaved = (member: string, more: object = {}): DiagnosisFinding => ({
+  code: 'data.save-tree',
+  severity: 'error',
+  source: 'host',
+  member,
+  message: `do not stop server ${member}`,
+  evidence: { safeToStop: false },
+  ...more,
+})
+
+const codesOf = (findings: readonly DiagnosisFinding[]): string[] =>
+  orderDiagnosisFindings([], findings, undefined).map(({ code }) => code)
+
+test('only the full disk of the same member precedes a warning not to stop it', () => {
+  const fullDisk: DiagnosisFinding = {
+    code: 'data.disk-full',
+    severity: 'error',
+    source: 'host',
+    member: '1',
+    message: '',
+  }
+  expect(codesOf([unsaved('1'), fullDisk])).toEqual(['data.disk-full', 'data.save-tree'])
+  expect(codesOf([fullDisk, unsaved('2')])).toEqual(['data.save-tree', 'data.disk-full'])
+})
+
+test('each member has one warning not to stop it', () => {
+  const ofHealth = unsaved('1', { code: 'health.next-start', source: 'health' })
+  expect(codesOf([unsaved('1'), ofHealth])).toEqual(['health.next-start'])
+  expect(codesOf([unsaved('2'), ofHealth])).toEqual(['data.save-tree', 'health.next-start'])
+})

@@ -3,7 +3,7 @@
  * tier (tiers.ts), repeats are dropped, and the sorted findings are linked to their causes (consequences.ts).
  */
 
-import { SEVERITIES } from '../../../support/finding.ts'
+import { forbidsStop, SEVERITIES } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
 import { isWeakReason } from '../finding-roles.ts'
 import type { LiveState } from '../live/present.ts'
@@ -35,10 +35,17 @@ export function orderDiagnosisFindings(
   ]
   const rankOf = (entry: Entry): number =>
     entry.tier === 'cause' ? causeRank(entry, entries) : rankInTier(entry, situation)
-  const sortedEntries = withoutRepeats(entries).toSorted(
-    (a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier) || rankOf(a) - rankOf(b),
-  )
+  const placeOf = (entry: Entry): number => (precedesStopWarning(entry, entries) ? -1 : TIERS.indexOf(entry.tier))
+  const sortedEntries = withoutRepeats(entries).toSorted((a, b) => placeOf(a) - placeOf(b) || rankOf(a) - rankOf(b))
   return linkConsequences(withRestarts(sortedEntries, restarts), situation)
+}
+
+/** A disk that is still full is the cause of a member's unsaved data, and needs space before that can be saved. */
+function precedesStopWarning({ tier, finding }: Entry, entries: readonly Entry[]): boolean {
+  const isCurrentFullDisk = finding.code === 'data.disk-full' && (tier === 'cause' || tier === 'other fault')
+  return (
+    isCurrentFullDisk && entries.some((other) => forbidsStop(other.finding) && other.finding.member === finding.member)
+  )
 }
 
 /** What the host shows now comes first. A reason for the end of a process precedes the report of that end. */
@@ -70,17 +77,20 @@ function rankInTier({ tier, finding, memberIds }: Entry, situation: Situation): 
 
 /**
  * For a wrong id, keeps the finding from the files, which is more precise. For any other fault, keeps the log finding,
- * which has its time and its line.
+ * which has its time and its line. Of two warnings not to stop a member, keeps that of the health check, which knows
+ * whether the other members have the data.
  */
 function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
   const findingsIn = (tier: Tier): readonly Draft[] =>
     entries.filter((entry) => entry.tier === tier).map(({ finding }) => finding)
   const wrongIds = findingsIn('duplicate id')
   const loggedCauses = findingsIn('cause').filter(({ source }) => source === 'log')
+  const healthWarnings = findingsIn('do not stop').filter(({ source }) => source === 'health')
 
   const isRepeat = (finding: Draft): boolean => {
-    if (finding.source === 'host') return loggedCauses.some((logged) => isSameFault(logged, finding))
-    return wrongIds.some((wrongId) => wrongId.code === finding.code)
+    if (finding.source !== 'host') return wrongIds.some((wrongId) => wrongId.code === finding.code)
+    if (forbidsStop(finding)) return healthWarnings.some(({ member }) => member === finding.member)
+    return loggedCauses.some((logged) => isSameFault(logged, finding))
   }
   return entries
     .filter(({ tier, finding }) => tier === 'duplicate id' || !isRepeat(finding))
