@@ -18,8 +18,15 @@ export function memberCommand(
   return server?.exec ? `zkops ${command} --member ${server.id}` : undefined
 }
 
-/** The command that prepares the target for reconfig. It creates a superuser only if it can reach the members' hosts. */
-export function enableCommand({ auth, servers, source }: Pick<Target, 'auth' | 'servers' | 'source'>): string {
-  const reachesHosts = source.kind === 'host' || (servers.length > 0 && servers.every(({ exec }) => exec !== null))
-  return `zkops reconfig enable${auth === null && !reachesHosts ? ' --auth-user super' : ''}`
+/** The command that prepares the target for reconfig. It creates a superuser only if it can restart the members. */
+export function enableCommand(target: Pick<Target, 'auth' | 'servers' | 'source'>): string {
+  const needsLogin = target.auth === null && !controlsMembers(target)
+  return `zkops reconfig enable${needsLogin ? ' --auth-user super' : ''}`
+}
+
+/** A login on a host without --sudo usually cannot restart a server. */
+function controlsMembers({ servers, source }: Pick<Target, 'servers' | 'source'>): boolean {
+  if (source.kind !== 'host') return servers.length > 0 && servers.every(({ exec }) => exec !== null)
+  const isLogin = source.address.scheme === 'local' || source.address.scheme === 'ssh'
+  return source.sudo || !isLogin
 }

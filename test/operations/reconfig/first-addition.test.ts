@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { enableCommand } from '../../../src/ensemble/member-command.ts'
 import { judgeJobs } from '../../../src/operations/config/inventory/job-needs.ts'
 import { additionSteps } from '../../../src/operations/reconfig/checks/addition-steps.ts'
 import { superuserToCreate } from '../../../src/operations/reconfig/enable/login.ts'
@@ -42,6 +43,16 @@ test.each(['DigestAuthenticationProvider.superDigest', 'superUser', 'X509Authent
     expect(superuserToCreate({ members: [member(), member(key)] }, await setUp().find())).toBeUndefined()
   },
 )
+
+test.each([
+  ['local', false, ' --auth-user super'],
+  ['ssh', false, ' --auth-user super'],
+  ['ssh', true, ''],
+  ['docker', false, ''],
+])('through %s, with sudo %s, the advice to enable reconfig adds "%s"', (scheme, sudo, flags) => {
+  const source = { kind: 'host', address: { scheme }, sudo }
+  expect(enableCommand({ auth: null, servers: [], source })).toBe(`zkops reconfig enable${flags}`)
+})
 
 test('a given login is recorded only with its password file', async () => {
   const { find, file } = setUp()
