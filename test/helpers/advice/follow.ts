@@ -108,9 +108,12 @@ async function runCommand(command: PrintedCommand, path: Path, planned: readonly
   const isRefused = result.exitCode === REFUSED && reason !== undefined
   const isAfterChange = planned.length > 0
   const lacksInput = LACKS_INPUT.includes(result.exitCode) && planned.some(({ syntax }) => WRITES_INPUT.test(syntax.id))
-  const problem = lacksInput || (isRefused && isAfterChange) ? undefined : problemOf(result, reason, path.reasons)
-  const outcome = problem ?? (isRefused ? 'new refusal' : 'passed')
   const { exitCode } = result
+  if (lacksInput)
+    return record(path, { outcome: 'lacks the file of a planned step', command: lineOf(command), exitCode })
+
+  const problem = isRefused && isAfterChange ? undefined : problemOf(result, reason, path.reasons)
+  const outcome = problem ?? (isRefused ? 'new refusal' : 'passed')
   followedCodes.add(path.subject)
   record(path, { outcome, command: lineOf(command), exitCode, reason, ms: Date.now() - started })
 

@@ -47,6 +47,8 @@ const PLACE_AFTER = /^(?:'[^']*'|[^'"])*?"? (?:# )?on /
 /** These words end the place that an earlier sentence of the line has given. */
 const THIS_MACHINE = /from this machine, run$/
 const PLACEHOLDER = /^[A-Z]/
+/** The short forms that steps use. Most others are also verbs, as in "zkops read the log". */
+const SHORT_FORMS: ReadonlyMap<string, string> = new Map([['init', 'config:inventory:init']])
 
 /** A command stands in double quotes, after a colon or a parenthesis, or at the start of a line. */
 const COMMAND = /(?:^\s*(?:\d+\. |→ )?|: |[("]|\b[Rr]un )(sudo (?:\S+ ){0,3})?zkops ((?:'[^'\n]*'|\\.|[^"\n])+)/gm
@@ -82,9 +84,13 @@ export function printedCommands(text: string): PrintedCommand[] {
 
 /** Undefined for a sentence about zkops. Prose may follow a command, and begins with two plain words. */
 function parsePrinted(words: readonly string[]): (Parsed & Pick<PrintedCommand, 'words'>) | undefined {
-  const length = [3, 2, 1].find((count) => words.slice(0, count).join(':') in commands())
+  const syntaxOf = (count: number): Syntax | undefined => {
+    const name = words.slice(0, count).join(':')
+    return commands()[SHORT_FORMS.get(name) ?? name]
+  }
+  const length = [3, 2, 1].find(syntaxOf)
   if (length === undefined) return undefined
-  const syntax = commands()[words.slice(0, length).join(':')]!
+  const syntax = syntaxOf(length)!
   const rest = words.slice(length)
   const isPlain = (at: number): boolean => /^[a-z]+$/.test(rest[at] ?? '')
   const isValue = (at: number): boolean => syntax.flags[rest[at - 1]?.slice(2) ?? '']?.type === 'option'
