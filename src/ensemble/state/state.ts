@@ -28,6 +28,8 @@ export interface Growth {
 export interface StoredSample {
   /** The time of this sample. Older versions of zkops omit it, and the time of the previous run applies. */
   readonly at?: string
+  /** The local time at which the monotonic clock of the checking machine began. */
+  readonly clockOriginMs?: number | undefined
   readonly state: string
   /** The highest transaction zxid that the member has ever reported, as `0x…`. */
   readonly highestZxid: string | null

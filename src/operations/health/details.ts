@@ -45,6 +45,8 @@ export interface HealthDetails {
   readonly measured?: Measured
   /** Only for the members that had outstanding requests. */
   readonly progress?: ReadonlyMap<string, Progress> | undefined
+  /** The local time at which this machine's monotonic clock began. It moves if the local clock jumps. */
+  readonly clockOriginMs?: number | undefined
 }
 
 export const NO_DETAILS: HealthDetails = { local: new Map(), certificates: [], clients: new Map() }
@@ -110,6 +112,7 @@ export async function collectDetails(
     data: await data,
     recounted: await recounted,
     backup: await backup,
+    clockOriginMs: Date.now() - Number(process.hrtime.bigint() / 1_000_000n),
   }
   return { overview, details }
 }

@@ -90,6 +90,7 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
   const swappedBytes = view.local.get(memberKey(member))?.swappedBytes ?? null
   return {
     at: view.at.toISOString(),
+    clockOriginMs: view.clockOriginMs,
     state: answer.state,
     highestZxid: highestZxidOf(answer.zxid, view.lastSample(member)),
     zxid: answer.zxid === null ? null : hex64(answer.zxid),

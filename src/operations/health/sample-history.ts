@@ -12,7 +12,7 @@ export interface SampleHistory {
   elapsedMs(member: ObservedMember): number | null
   /** Whether the member may have restarted or left an election since that sample, by the local clock. Either resets its uptime. */
   hasNewRole(member: ObservedMember): boolean
-  /** Whether the servers' own clocks confirm that. The local clock may have jumped. */
+  /** Whether a monotonic clock, of this machine or of the servers, confirms that. The local clock may have jumped. */
   hasResetUptime(member: ObservedMember): boolean
   /** Whether its host shows a process that was started since that sample. */
   hasNewProcess(member: ObservedMember): boolean
@@ -32,12 +32,14 @@ export interface SampleHistory {
 const START_JITTER_MS = 2000
 /** The members of one sample respond at different times. */
 const SAMPLE_SPREAD_MS = 10_000
+/** The two clocks of this machine are not read at the same instant. */
+const CLOCK_JITTER_MS = 500
 
 /** `before` is the state of the previous run, and `hostFacts` is what the members' hosts show at the time of `overview`. */
 export function sampleHistory(
   before: HealthState | null,
   { at: now, members }: Pick<Overview, 'at' | 'members'>,
-  hostFacts: HealthDetails['local'],
+  { local: hostFacts, clockOriginMs }: Pick<HealthDetails, 'local' | 'clockOriginMs'>,
 ): SampleHistory {
   const msSince = (timestamp: string): number => now.getTime() - Date.parse(timestamp)
 
@@ -56,9 +58,17 @@ export function sampleHistory(
     return uptimeMs != null && uptimeMs < (elapsedMs(member) ?? 0)
   }
 
-  /** The growth of any member's uptime is a lower bound of the time that has passed. */
+  function hasSteadyClock(member: ObservedMember): boolean {
+    const storedOriginMs = lastSample(member)?.clockOriginMs
+    if (clockOriginMs === undefined || storedOriginMs === undefined) return false
+    return Math.abs(clockOriginMs - storedOriginMs) <= CLOCK_JITTER_MS
+  }
+
   function hasResetUptime(member: ObservedMember): boolean {
     if (!hasNewRole(member)) return false
+    if (hasSteadyClock(member)) return true
+
+    // The growth of any member's uptime is a lower bound of the time that has passed.
     const uptimeMs = member.answer!.metrics.get('uptime')!
     const { at, metrics } = lastSample(member)!
     const witnesses = members.filter((other) => lastSample(other)?.at === at)

@@ -55,7 +55,7 @@ export function netDeletions(view: HealthView): number {
   const latest = view.before?.latest ?? view.before
   if (latest === null) return 0
   const sum = latest.netDeletions ?? view.before?.netDeletions ?? 0
-  const change = treeChange({ ...view, before: latest, ...sampleHistory(latest, view, view.local) })
+  const change = treeChange({ ...view, before: latest, ...sampleHistory(latest, view, view) })
   // An older count was only carried over by that run, so the change since then may be in the sum already.
   const isConsecutive = change?.elapsedMs === view.at.getTime() - Date.parse(latest.at)
   return change !== undefined && isConsecutive && !change.isInterrupted ? sum + change.before - change.now : sum

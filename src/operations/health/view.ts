@@ -69,7 +69,7 @@ export function healthView(
     expected,
     ...details,
     before,
-    ...sampleHistory(before, overview, details.local),
+    ...sampleHistory(before, overview, details),
     breach: (code, member) => {
       const storedBreach = before?.breaches[breachKey(code, member)]
       if (storedBreach === undefined) return { runs: 1, forMs: 0 }

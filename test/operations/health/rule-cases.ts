@@ -21,6 +21,8 @@ export interface RuleCase {
   readonly beforeMetrics?: Readonly<Record<number, Readonly<Record<string, number>>>>
   /** The process of server 1 in the previous run. */
   readonly process?: HealthState['members'][string]['process']
+  /** How far the local clock has jumped since the previous run, if that is known. */
+  readonly clockJumpMs?: number
   readonly highest?: Readonly<Record<number, string>>
   /** How long members had been away in the run before. */
   readonly awayMs?: Readonly<Record<number, number>>
@@ -582,6 +584,10 @@ export const RULE_CASES: readonly RuleCase[] = [
   // In a crash loop, the uptime can grow too, but less than that of the others.
   { code: 'health.restarted', severity: 'warning', ...uptimes([20_000, 65_000, 65_000]) },
   { code: 'health.restarted', severity: 'warning', ...uptimes([2000, 2000, 2000]) },
+  // No server has kept running, so only this machine's clock shows that a minute has passed.
+  { code: 'health.restarted', severity: 'warning', ...uptimes([20_000, 20_000, 20_000]), clockJumpMs: 0 },
+  { code: 'health.restarted', severity: null, ...uptimes([20_000, 20_000, 20_000]), clockJumpMs: 45_000 },
+  { code: 'health.restarted', severity: null, ...uptimes([65_000, 65_000, 65_000]), clockJumpMs: 0 },
   // before 3.6, or where srvr is all that is told
   { code: 'health.restarted', severity: 'warning', ...delta({ packets_received: 900 }, { packets_received: 5 }) },
   {

@@ -96,6 +96,7 @@ export function stateBefore(one: Partial<RuleCase>): HealthState | null {
         grown:
           id === '1' && one.grown ? { [one.grown.name]: [{ since: ago(one.grown.minutes), by: one.grown.by }] } : {},
         process: id === '1' ? one.process : undefined,
+        clockOriginMs: 0,
         highestZxid: one.highest?.[Number(id)] ?? memory.highestZxid,
         metrics: { ...memory.metrics, ...one.beforeMetrics?.[Number(id)] },
       },
@@ -119,6 +120,7 @@ export function findings(one: Partial<RuleCase>) {
     ...looked,
     hostFailures,
     progress: one.progress,
+    clockOriginMs: one.clockJumpMs,
     clientPorts: one.clientPorts,
   })
   return { view, found: judge(view, RULES, limits, null) }
