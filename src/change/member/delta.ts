@@ -1,5 +1,6 @@
 /* Describes a new file as the beginning and the end of an old one, so that only the bytes between them are sent. */
-import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import { closeSync, openSync, statSync } from 'node:fs'
+import { CHUNK_BYTES, readFullyAt } from '../../io/pieces.ts'
 
 /** The new file is `head` bytes of the old one, `sent` bytes of its own, `tail` old bytes from `tailFrom`, and zeros. */
 export interface Delta {
@@ -10,8 +11,6 @@ export interface Delta {
 }
 
 type Position = readonly [file: string, offset: number]
-
-const CHUNK_BYTES = 256 << 10
 
 /** The length of a file without the zeros at its end, which a server preallocates in a log. */
 export function dataLength(file: string): number {
@@ -35,7 +34,8 @@ function commonLength(a: Position, b: Position, limit: number, direction: 'forwa
       const count = Math.min(CHUNK_BYTES, limit - comparedBytes)
       const distance = direction === 'forward' ? comparedBytes : -(comparedBytes + count)
       const [left, right] = sides.map(({ fd, offset, buffer }) => {
-        const bytesRead = readSync(fd, buffer, 0, count, offset + distance)
+        // A signal shortens even a read of /dev/zero.
+        const bytesRead = readFullyAt(fd, buffer.subarray(0, count), offset + distance)
         return buffer.subarray(0, bytesRead)
       })
       if (left!.equals(right!)) continue

@@ -1,8 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { Session } from 'node:inspector'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
-import { deltaOf } from '../../../src/change/member/delta.ts'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { dataLength, deltaOf } from '../../../src/change/member/delta.ts'
 import { editRefusal } from '../../../src/change/member/edit-refusal.ts'
 import { editsOf } from '../../../src/change/member/edits.ts'
 import { parseHostFiles } from '../../../src/change/member/host-files.ts'
@@ -33,6 +34,19 @@ test('a delta rebuilds the new file, and sends no more than was inserted', () =>
     expect(Buffer.concat(parts, fresh.length).equals(fresh)).toBe(true)
     expect(sent).toBeLessThanOrEqual(inserted.length)
   }
+})
+
+test('the zeros at the end of a log are found while signals arrive', { tags: ['slow'] }, () => {
+  const file = write('/preallocated', 'data')
+  truncateSync(file, 256 << 20)
+  // The profiler takes each sample with a signal.
+  const profiler = new Session()
+  profiler.connect()
+  onTestFinished(() => profiler.disconnect())
+  profiler.post('Profiler.enable')
+  profiler.post('Profiler.setSamplingInterval', { interval: 100 })
+  profiler.post('Profiler.start')
+  expect(dataLength(file)).toBe(4)
 })
 
 test('a listing is parsed for any file name, and a cut line yields no other values', () => {
