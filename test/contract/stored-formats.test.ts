@@ -17,11 +17,12 @@ import { extractStored } from '../helpers/fixtures/stored.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 import { FakeEnsemble } from '../helpers/mocks/fake-ensemble.ts'
 import { type ModelEnsemble, modelEnsemble, PASSWORD } from '../helpers/mocks/model-ensemble.ts'
+import { replaceExports } from '../helpers/runner/replace-exports.ts'
 
-const model = vi.hoisted(() => ({ ensemble: undefined as unknown as ModelEnsemble }))
-vi.mock('../../src/net/client/session.ts', () => ({
+const model = { ensemble: undefined as unknown as ModelEnsemble }
+replaceExports(await import('../../src/net/client/session.ts'), {
   withSession: (...args: Parameters<ModelEnsemble['withSession']>) => model.ensemble.withSession(...args),
-}))
+})
 
 const JOURNALS = {
   reconfig: 'state/zkops/journals/20261225T130057Z-reconfig-a79d3fa2.jsonl',

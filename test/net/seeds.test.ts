@@ -12,9 +12,10 @@ import {
   stateOf,
 } from '../../src/net/observe/model.ts'
 import { reach, resolveName } from '../../src/net/reach.ts'
+import { replaceExports } from '../helpers/runner/replace-exports.ts'
 
-vi.mock('../../src/net/reach.ts')
-vi.mock('../../src/net/client/session-probe.ts')
+replaceExports(await import('../../src/net/reach.ts'), { reach: vi.fn(), resolveName: vi.fn() })
+replaceExports(await import('../../src/net/client/session-probe.ts'), { probeSession: vi.fn() })
 
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   zk1: ['192.0.2.1'],

@@ -1,13 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test, vi } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { openLogs } from '../../../src/datadir/read/read-logs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { create, log } from '../../helpers/builders/log.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
 // The real search is inconclusive on a machine that hides any process from the tests.
-vi.mock('../../../src/io/open-files.ts', async (original) => ({ ...(await original()), isOpenElsewhere: () => false }))
+replaceExports(await import('../../../src/io/open-files.ts'), { isOpenElsewhere: () => false })
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-read-logs-'))
 afterAll(() => rmSync(folder, { recursive: true }))

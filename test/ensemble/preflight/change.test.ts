@@ -8,9 +8,12 @@ import { preflight } from '../../../src/operations/ensemble/preflight.ts'
 import { checkMemberData } from '../../../src/znodes/members/gate.ts'
 import { list, listing, surveyedMember } from '../../helpers/builders/preflight-member.ts'
 import { createOpensslCa, tlsOnDisk } from '../../helpers/certificates/quorum-tls.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
-vi.mock('../../../src/ensemble/network/quorum-tls.ts', () => ({ observeQuorumTls: vi.fn(async () => []) }))
-vi.mock('../../../src/znodes/members/gate.ts', () => ({ checkMemberData: vi.fn(async () => ({ answer: 'yes' })) }))
+replaceExports(await import('../../../src/ensemble/network/quorum-tls.ts'), { observeQuorumTls: async () => [] })
+replaceExports(await import('../../../src/znodes/members/gate.ts'), {
+  checkMemberData: async () => ({ answer: 'yes' }),
+})
 
 const authority = createOpensslCa()
 afterAll(() => authority[Symbol.dispose]())

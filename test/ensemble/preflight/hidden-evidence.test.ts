@@ -8,13 +8,19 @@ import { preflight } from '../../../src/operations/ensemble/preflight.ts'
 import * as given from '../../helpers/builders/preflight-member.ts'
 import { createOpensslCa, tlsOnDisk } from '../../helpers/certificates/quorum-tls.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
-vi.mock('../../../src/ensemble/network/election-port.ts', () => ({ probeElectionPort: vi.fn() }))
-vi.mock('../../../src/ensemble/security/stores.ts', () => ({ readStores: vi.fn(), remoteHost: () => null }))
-vi.mock('../../../src/ensemble/security/peer-hosts.ts', () => ({
+replaceExports(await import('../../../src/ensemble/network/election-port.ts'), { probeElectionPort: vi.fn() })
+replaceExports(await import('../../../src/ensemble/security/stores.ts'), {
+  readStores: vi.fn(),
+  remoteHost: () => null,
+})
+replaceExports(await import('../../../src/ensemble/security/peer-hosts.ts'), {
   resolvePeers: async () => new Map([1, 2, 3].map((id) => [id, { host: 'zk', address: '127.0.0.1' }])),
-}))
-vi.mock('../../../src/znodes/members/gate.ts', () => ({ checkMemberData: async () => ({ answer: 'yes' }) }))
+})
+replaceExports(await import('../../../src/znodes/members/gate.ts'), {
+  checkMemberData: async () => ({ answer: 'yes' }),
+})
 
 const { append, DENIED, deploy, edit, list, listing, move, names, storeDynamic, UNKNOWN_ACCESS } = given
 const authority = createOpensslCa()

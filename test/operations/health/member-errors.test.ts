@@ -12,11 +12,7 @@ import { findTarget } from '../../helpers/cli/target.ts'
 import { ExecMember } from '../../helpers/mocks/exec-member.ts'
 import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
-vi.mock('../../../src/backup/status.ts', { spy: true })
-vi.mock('../../../src/ensemble/preflight/judge.ts', { spy: true })
-vi.mock('../../../src/hosts/survey/parse.ts', { spy: true })
-vi.mock('../../../src/operations/health/config-facts.ts', { spy: true })
-afterEach(() => vi.resetAllMocks())
+afterEach(() => vi.restoreAllMocks())
 
 const { signal } = new AbortController()
 const fail = (): never => {
@@ -31,13 +27,13 @@ function targetOf({ inventory, config }: ExecMember) {
 }
 
 test.each([
-  ['parsing the survey', surveyParser.parseSurvey, 'health.exec-failed'],
-  ['reading zoo.cfg', configFacts.configFacts, 'health.exec-failed'],
-  ['the preflight', preflight.judgeMember, 'health.next-start'],
-])('health check reports an error in %s', async (_, step, code) => {
+  ['parsing the survey', surveyParser, 'parseSurvey', 'health.exec-failed'],
+  ['reading zoo.cfg', configFacts, 'configFacts', 'health.exec-failed'],
+  ['the preflight', preflight, 'judgeMember', 'health.next-start'],
+])('health check reports an error in %s', async (_, module, step, code) => {
   await using server = await fakeMember({ kind: 'words', words: fakeResponses({ id: 1, mode: 'leader', zxid: '0x9' }) })
   using member = new ExecMember({ clientPort: server.port })
-  vi.mocked(step).mockImplementationOnce(fail)
+  vi.spyOn(module, step).mockImplementationOnce(fail)
   const selection = { only: ['next-start'], skip: [], server: 1, warn: [], critical: [] }
   const options = { ...selection, state: `${member.root}/state`, local: undefined, splayMs: 0, signal }
   const { findings } = await checkHealth({ ...options, live: await targetOf(member) })
@@ -47,13 +43,13 @@ test.each([
 test('health certs warns about a host that cannot be read', async () => {
   await using server = await fakeMember({ kind: 'words', words: {} })
   using member = new ExecMember({ clientPort: server.port })
-  vi.mocked(surveyParser.parseSurvey).mockImplementationOnce(fail)
+  vi.spyOn(surveyParser, 'parseSurvey').mockImplementationOnce(fail)
   const options = { credentials: {}, files: [], quorumTls: false, warnMs: 0, criticalMs: 0, signal }
   const { findings } = await checkCertificates({ ...options, live: await targetOf(member) })
   expect(findings).toContainEqual(warningAbout('certs.store-unknown'))
 })
 
 test('an error in a backup repository makes only its age unknown', async () => {
-  vi.mocked(backupStatus.backupStatus).mockImplementationOnce(fail)
+  vi.spyOn(backupStatus, 'backupStatus').mockImplementationOnce(fail)
   expect((await backupFacts({ repo: 'backups' }, 60_000, signal)).problem).toContain('odd input')
 })

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { readMembershipEntries } from '../../../src/config/entries.ts'
 import type { InventoryServer } from '../../../src/config/inventory/inventory.ts'
 import type { Target } from '../../../src/ensemble/inventory/target.ts'
@@ -31,11 +31,12 @@ import { type Request, resolveRequest } from '../../../src/operations/reconfig/r
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { prechecksText } from '../../../src/render/reconfig/prechecks.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
 // The members are mocks, so there is no data to compare.
-vi.mock('../../../src/znodes/members/gate.ts', () => ({
+replaceExports(await import('../../../src/znodes/members/gate.ts'), {
   checkMemberData: async () => ({ answer: 'unknown', detail: 'mock' }),
-}))
+})
 
 const line = (id: number, host = `zk${id}`) => `server.${id}=${host}:2888:3888:participant;0.0.0.0:2181`
 const LINES = [1, 2, 3].map((id) => line(id))

@@ -5,10 +5,11 @@ import { pathChecks } from '../../../src/operations/reconfig/checks/paths.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 import { type MockNetwork, mockProbe } from '../../helpers/mocks/network.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
-vi.mock('../../../src/ensemble/network/probe.ts')
-vi.mock('../../../src/net/reach.ts')
+replaceExports(await import('../../../src/ensemble/network/probe.ts'), { probeFrom: vi.fn(), traceConnection: vi.fn() })
+replaceExports(await import('../../../src/net/reach.ts'), { reach: vi.fn(), resolveName: vi.fn() })
 useTestClock()
 
 const line = (id: number, rest = '2888:3888:participant'): string => `server.${id}=zk${id}:${rest};2181`

@@ -5,14 +5,15 @@ import type { MemberResponse, ObservedMember } from '../../../src/net/observe/mo
 import { identifyMember } from '../../../src/operations/reconfig/observe/identify.ts'
 import { type Sessions, sessionsFor } from '../../../src/operations/reconfig/sessions.ts'
 import { type ErrorCode, ZkopsError } from '../../../src/support/errors.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
-const opened = vi.hoisted(() => ({ at: [] as string[], session: (_connect: string): unknown => ({}) }))
-vi.mock('../../../src/net/client/session.ts', () => ({
+const opened = { at: [] as string[], session: (_connect: string): unknown => ({}) }
+replaceExports(await import('../../../src/net/client/session.ts'), {
   withSession: async ({ connect }: SessionOptions, work: (session: unknown) => unknown) => {
     opened.at.push(connect)
     return work(opened.session(connect))
   },
-}))
+})
 vi.stubEnv('ZKOPS_PASSWORD', 'secret')
 afterAll(() => vi.unstubAllEnvs())
 beforeEach(() => {

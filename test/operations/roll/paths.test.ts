@@ -5,9 +5,10 @@ import { checkPaths, type PathJudgement, requirePaths } from '../../../src/opera
 import { surveyedMember } from '../../helpers/builders/preflight-member.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 import { type MockNetwork, mockProbe } from '../../helpers/mocks/network.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
-vi.mock('../../../src/ensemble/network/probe.ts')
+replaceExports(await import('../../../src/ensemble/network/probe.ts'), { probeFrom: vi.fn(), traceConnection: vi.fn() })
 useTestClock()
 
 interface Case extends Omit<MockNetwork, 'leader'> {

@@ -1,17 +1,18 @@
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { rollPreflight } from '../../../src/operations/roll/checks/preflight.ts'
 import { preflightNotes } from '../../../src/operations/roll/checks/preflight-report.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
 // This mock finds a fault in the disk and in the files of every member that it is asked about.
-vi.mock('../../../src/operations/ensemble/preflight.ts', () => ({
+replaceExports(await import('../../../src/operations/ensemble/preflight.ts'), {
   preflight: async ({ judged }) => ({
     answers: [...new Set(judged)].flatMap((server) =>
       ['disk', 'config', 'config-directory'].map((question) => ({ question, server, answer: 'no' })),
     ),
   }),
-}))
-vi.mock('../../../src/change/restart/sessions.ts', () => ({ rollAccess: async () => ({ auth: null }) }))
+})
+replaceExports(await import('../../../src/change/restart/sessions.ts'), { rollAccess: async () => ({ auth: null }) })
 
 async function faultsOfOthers(id: number) {
   const view = rollView({ states: 'FFLO', observers: [4] })

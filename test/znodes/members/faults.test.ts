@@ -1,16 +1,17 @@
 /* Znodes that a member cannot serve or denies. The sessions are mocks; divergence-live.server.test.ts has real ones. */
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import type { Target } from '../../../src/ensemble/inventory/target.ts'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
 import { type ErrorCode, ZkopsError } from '../../../src/support/errors.ts'
 import { judgeData } from '../../../src/tree/verdict/verdict.ts'
 import { dataFindings } from '../../../src/znodes/members/findings.ts'
 import { compareTrees } from '../../../src/znodes/members/trees.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
 /** What a member does with a path: fail with an error, fail once, or serve another value. */
 type Quirks = Readonly<Record<string, ErrorCode | 'once' | 'altered'>>
 
-const { quirks } = vi.hoisted(() => ({ quirks: [] as Quirks[] }))
+const quirks: Quirks[] = []
 const CHILDREN: Readonly<Record<string, string[]>> = { '/': ['a', 'private', 'z'], '/a': ['child'] }
 const LOST = 'server.marshalling-error'
 
@@ -37,12 +38,12 @@ function sessionOf(id: number) {
   }
 }
 
-vi.mock('../../../src/change/znodes/connection.ts', () => ({
+replaceExports(await import('../../../src/change/znodes/connection.ts'), {
   withConnection: ({ target }, { signal }, work) => {
     const session = sessionOf(target.connect[0].port)
     return work({ target, signal, real: (path) => path, session: () => session, read: (request) => request(session) })
   },
-}))
+})
 
 async function compare(...given: Quirks[]) {
   quirks.splice(0, quirks.length, ...given)

@@ -4,8 +4,9 @@ import type { ObservedMember } from '../../../src/net/observe/model.ts'
 import { judgeData } from '../../../src/tree/verdict/verdict.ts'
 import { compareMembers, type MemberComparison } from '../../../src/znodes/members/compare.ts'
 import { checkMemberData, checkResultFor } from '../../../src/znodes/members/gate.ts'
+import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
-vi.mock('../../../src/znodes/members/compare.ts')
+replaceExports(await import('../../../src/znodes/members/compare.ts'), { compareMembers: vi.fn() })
 
 const target = { servers: [] } as Target
 
