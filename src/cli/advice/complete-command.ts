@@ -26,9 +26,13 @@ const LIVE_COMMAND = /^(znode|roll|reconfig|ensemble):|^recover:verify$/
 const OPERANDS_WITHIN_INPUT = ['znode', 'session']
 const UNDO_BUNDLE_ID = /^\d[^/]*$/
 
-/** A command on files that has no target was given paths, or has failed before it chose any. */
-export const readsPaths = ({ command, selection }: Invocation): boolean =>
-  selection === undefined && FILE_COMMAND.test(command)
+/** A client port leads to no files, and a zoo.cfg only to those of its own host. */
+const reachesFiles = ({ selection }: Invocation): boolean =>
+  selection !== undefined && selection.source !== 'connect' && selection.source !== 'config'
+
+/** A command on files whose target does not lead to them was given paths, or has failed before it chose any. */
+export const readsPaths = (invocation: Invocation): boolean =>
+  FILE_COMMAND.test(invocation.command) && !reachesFiles(invocation)
 
 export const namesRepository = ({ argv }: Invocation): boolean => typedValue(argv, '--repo') !== undefined
 
@@ -92,12 +96,15 @@ function namesOwnTarget({ syntax, args }: PrintedCommand): boolean {
 
 function withTarget(command: PrintedCommand, invocation: Invocation, aboutMember?: number): readonly Argument[] {
   const { selection } = invocation
-  if (selection === undefined) return readsPaths(invocation) ? withPlaceholder(command) : command.args
-  if (!FILE_COMMAND.test(command.syntax.id)) return inserted(command, targetArguments(selection.flags, command))
+  const worksOnFiles = FILE_COMMAND.test(command.syntax.id)
+  if (worksOnFiles && readsPaths(invocation)) return withPlaceholder(command)
+  if (selection === undefined) return command.args
+  if (!worksOnFiles) return inserted(command, targetArguments(selection.flags, command))
+  // The command is one for the member's own host.
+  if (!reachesFiles(invocation)) return command.args
 
   const member = memberOf(command, invocation, aboutMember)
   const flags = flagsThatReach(member, invocation)
-  if (flags === undefined) return command.args
   const isChoice = selection.servers.length > 1 && takesOneMember(command.syntax)
   const addsMember = (member !== undefined || isChoice) && !selectsMembers(command.args)
   const memberArguments = addsMember ? [flagArgument('member', `${member ?? 'ID'}`)] : []
@@ -124,8 +131,7 @@ function holdArguments({ syntax, args }: PrintedCommand, { argv }: Invocation): 
 /** Without a path, the command would work on this host's server instead of the files that the run has read. */
 function withPlaceholder({ syntax, args }: PrintedCommand): readonly Argument[] {
   const [firstSlot = ''] = Object.keys(syntax.args)
-  const takesDirectory =
-    FILE_COMMAND.test(syntax.id) && takesOneMember(syntax) && !OPERANDS_WITHIN_INPUT.includes(firstSlot)
+  const takesDirectory = takesOneMember(syntax) && !OPERANDS_WITHIN_INPUT.includes(firstSlot)
   const hasOperand = args.some(({ flag }) => flag === undefined)
   const lacksDirectory = takesDirectory && !hasOperand && !selectsMembers(args)
   return lacksDirectory ? [operandPlaceholder('DIR'), ...args] : args
@@ -143,10 +149,8 @@ function memberOf({ syntax, args }: PrintedCommand, invocation: Invocation, abou
   return isListed ? aboutMember : invocation.member
 }
 
-/** Undefined if zkops knows no way to the files, so that the command is one for the member's own host. */
-function flagsThatReach(member: number | undefined, invocation: Invocation): string | undefined {
-  const { source, flags, servers } = invocation.selection!
-  if (source === 'connect' || source === 'config') return undefined
+function flagsThatReach(member: number | undefined, invocation: Invocation): string {
+  const { flags, servers } = invocation.selection!
   const isOutOfReach = servers.some(({ id, exec }) => id === member && exec === null)
   return isOutOfReach && invocation.widerAddress !== undefined ? withAddress(flags, invocation.widerAddress) : flags
 }

@@ -56,6 +56,14 @@ test.each([
 })
 
 test.each([
+  ['data:repair', 'zkops data doctor', 'zkops data doctor DIR'],
+  ['data:repair', 'zkops health check', 'zkops health check --connect zk1:2181'],
+  ['health:check', 'zkops data doctor', 'zkops data doctor'],
+])('after %s with a client port, %s', (command, text, expected) => {
+  expect(completeText(text, { ...RUNS.port, command })).toBe(expected)
+})
+
+test.each([
   ['zkops data purge --member 2', 'zkops data purge --ensemble prod --hold --member 2'],
   ['zkops data repair --member 2 --hold', 'zkops data repair --ensemble prod --member 2 --hold'],
   ['zkops data doctor --member 2', 'zkops data doctor --ensemble prod --member 2'],
