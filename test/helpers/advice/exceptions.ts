@@ -36,12 +36,14 @@ function leavesTheTest({ words, flags, sudo }: PrintedCommand, { argv, isOnTestH
 }
 
 /** Why a printed command is not run, or undefined if it is. */
-export function exceptionFor(command: PrintedCommand, origin: Origin): string | undefined {
+export function exceptionFor(command: PrintedCommand, origin: Origin, advice = ''): string | undefined {
   const { syntax, words, flags, hasPlace } = command
   const isPlaceholder = (word: string): boolean => PLACEHOLDER.test(word) && !origin.argv.includes(word)
   if (words.some(isPlaceholder)) return 'The user has to fill in a value.'
   if (syntax.id === 'roll:upgrade' && flags.has('exec'))
     return 'The user has to install the release or change the image first.'
+  if (syntax.id === 'roll:restart' && advice.includes('deploy the same list on all members'))
+    return 'The user has to deploy the list first, as next-start.hosts.test.ts does.'
   if (hasPlace) return 'It is for another host, where the test has not installed zkops.'
   if (changesWithoutPlan(command)) return 'It changes something, and has no dry run.'
   if (ENDLESS.test(syntax.id) || ENDLESS_FLAGS.some((name) => flags.has(name))) return 'It does not end by itself.'

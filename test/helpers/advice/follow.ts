@@ -80,7 +80,7 @@ async function follow(path: Path): Promise<void> {
   if (hasUnlistedCommand(path)) report(path, 'a command, but the code is listed as having no command')
   const planned: PrintedCommand[] = []
   for (const command of commands) {
-    const exception = exceptionFor(command, path.run)
+    const exception = exceptionFor(command, path.run, path.advice)
     if (exception !== undefined) record(path, { outcome: 'excepted', command: lineOf(command), exception })
     else if (isNew(command, path)) await runCommand(command, path, planned)
     if ('execute' in command.syntax.flags) planned.push(command)
