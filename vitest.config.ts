@@ -20,10 +20,20 @@ const LONG_NAMES = [
   ...['faults', 'repair-faults', 'salvage-faults', 'doctor-catalogue', 'remedies', 'campaign'],
 ]
 
+/**
+ * Tests that read logs and snapshots cause most of the full garbage collections. These take less time while a shared
+ * worker has loaded few modules.
+ */
+const READS_DATA_FILES = /\/test\/((formats|datadir|tree)|(operations|e2e)\/(log|snapshot|data|backup|recover))\//
+
+function rank({ moduleId, project }: TestSpecification): number {
+  if (LONG_NAMES.includes(basename(moduleId).split('.')[0]!)) return 0
+  const sharesWorker = !project.config.isolate
+  return sharesWorker && READS_DATA_FILES.test(moduleId) ? 1 : 2
+}
+
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number =>
-      LONG_NAMES.includes(basename(moduleId).split('.')[0]!) ? 0 : 1
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
   }
 }
