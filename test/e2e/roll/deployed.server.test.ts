@@ -58,9 +58,10 @@ full('checks the files on disk, and stops if a member restarts in standalone mod
   expect(findings.find(({ code }) => code === 'roll.pending-settings').message).toBe(
     'deployed settings take effect on servers 1, 2, 3: maxClientCnxns 60 → 70, snapCount unset → 5000',
   )
-  // The script of this deployment calls Java itself, so only its flags cannot be predicted.
+  // The script of this deployment calls Java itself and has no unit, so only its flags and its start at boot are unknown.
   expect(plan.notes.filter((note) => note.includes('not checked'))).toEqual([
     expect.stringMatching(/^not checked: whether the next start has the same JVM flags: [^;]*no launcher[^;]*$/),
+    expect.stringMatching(/^not checked: whether the server starts at boot: [^;]*no systemd unit[^;]*$/),
   ])
 
   deploy(deployment, [1, 2, 3, 4, 5], all)
