@@ -68,7 +68,7 @@ function output(file: string): Out {
   const buffer = new Uint8Array(PIECE + (4 << 20))
   let used = 0
   const flush = () => {
-    for (let at = 0; at < used; ) at += writeSync(fd, buffer, at, used - at)
+    for (let at = 0; at < used;) at += writeSync(fd, buffer, at, used - at)
     used = 0
   }
   return {

@@ -12,8 +12,7 @@ import { backupFinding } from './findings.ts'
 
 /** The znode on the ensemble. If it is missing, `pzxid` is that of its nearest existing ancestor. */
 export type LiveState =
-  | { readonly exists: true; readonly czxid: bigint }
-  | { readonly exists: false; readonly pzxid: bigint }
+  { readonly exists: true; readonly czxid: bigint } | { readonly exists: false; readonly pzxid: bigint }
 
 export interface LaterDeletion {
   readonly why: string

@@ -49,7 +49,7 @@ export class Upload {
   /** The caller may reuse `bytes` once the call has resolved. */
   async write(bytes: Uint8Array): Promise<void> {
     this.#rawBytes += bytes.length
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       this.#block ??= this.#compressor.newBlock()
       const part = bytes.subarray(at, at + BLOCK_BYTES - this.#filledBytes)
       this.#block.set(part, this.#filledBytes)

@@ -50,7 +50,7 @@ export async function logEnds(file: string, limit: number): Promise<LogEnds | un
 }
 
 async function endOfNonZero(handle: FileHandle, size: number): Promise<number> {
-  for (let end = size; end > 0; ) {
+  for (let end = size; end > 0;) {
     const from = Math.max(0, end - ZEROS.length)
     const bytes = await readRange(handle, from, end - from)
     if (!bytes.equals(ZEROS.subarray(0, bytes.length))) {

@@ -45,7 +45,7 @@ export function createArrivingFile(path: string, signal: AbortSignal, sizeBytes?
       const handle = await open(path, 'r+')
       try {
         for await (const chunk of chunks) {
-          for (let at = 0; at < chunk.length; ) at += (await handle.write(chunk, at)).bytesWritten
+          for (let at = 0; at < chunk.length;) at += (await handle.write(chunk, at)).bytesWritten
           writtenBytes += chunk.length
           onWritten(chunk.length)
         }

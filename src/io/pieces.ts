@@ -62,5 +62,5 @@ export function readFullyAt(fd: number, into: Uint8Array, position: number): num
 }
 
 export function writeFully(fd: number, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at)
+  for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at)
 }

@@ -14,14 +14,7 @@ import { isAtLeast } from './releases.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
 export type ServerState =
-  | 'leading'
-  | 'following'
-  | 'observing'
-  | 'standalone'
-  | 'looking'
-  | 'starting'
-  | 'paused'
-  | 'down'
+  'leading' | 'following' | 'observing' | 'standalone' | 'looking' | 'starting' | 'paused' | 'down'
 
 export interface SandboxServer extends ServerSpec, Pick<ServerFiles, 'dataDir' | 'logDir' | 'config' | 'logFile'> {
   readonly pid: Int | null

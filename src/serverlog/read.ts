@@ -75,7 +75,7 @@ function endsWithEmptyLine(bytes: Buffer): boolean {
 
 /** Replaces each bare CR with LF. Trailing CRs are handled in the next window, which includes them as context. */
 function normalizeBareCarriageReturns(bytes: Buffer): void {
-  for (let at = bytes.indexOf(CARRIAGE_RETURN); at !== -1; ) {
+  for (let at = bytes.indexOf(CARRIAGE_RETURN); at !== -1;) {
     let end = at
     while (bytes[end] === CARRIAGE_RETURN) end++
     if (end < bytes.length && bytes[end] !== LINE_FEED) bytes.fill(LINE_FEED, at, end)

@@ -62,7 +62,7 @@ export function readBounded(file: string, limit: SizeLimit): Buffer {
     if (stat.isFile() && stat.size > limit.bytes) throw tooLarge(file, limit)
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     const chunks: Buffer[] = []
-    for (let total = 0; total <= limit.bytes; ) {
+    for (let total = 0; total <= limit.bytes;) {
       const count = readSync(descriptor, buffer)
       if (count === 0) return Buffer.concat(chunks)
       chunks.push(Buffer.from(buffer.subarray(0, count)))

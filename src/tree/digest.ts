@@ -18,12 +18,7 @@ import { nodeKind } from '../formats/snapshot/node.ts'
 import { CHARSET, type Charset, NO_ROW, type TreeKernel } from './kernel/tree-kernel.ts'
 
 export type MismatchCause =
-  | 'charset'
-  | 'dead-sessions'
-  | 'lost-ttl'
-  | 'repeated-record'
-  | 'fuzzy-snapshot'
-  | 'undigested-history'
+  'charset' | 'dead-sessions' | 'lost-ttl' | 'repeated-record' | 'fuzzy-snapshot' | 'undigested-history'
 
 /**
  * Tests causes 1 to 3 for a tree that should have the signed digest `expected`, and adjusts the tree if one matches.

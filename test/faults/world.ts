@@ -15,12 +15,7 @@ export const ELECTION_LIMIT_MS = 45_000
 const DETECTION_MS = 7000
 
 export type Claim =
-  | 'no write is lost'
-  | 'a change is safe'
-  | 'can lose'
-  | 'state'
-  | 'exit code'
-  | 'ordinary changes work'
+  'no write is lost' | 'a change is safe' | 'can lose' | 'state' | 'exit code' | 'ordinary changes work'
 
 /** Evidence that a claim of zkops is false. It ends the run. */
 export class Violation extends Error {

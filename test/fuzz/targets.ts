@@ -141,7 +141,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
   log: {
     seeds: () => fixtures(/\/log\.[0-9a-f]+$/).map((bytes) => bytes.subarray(0, usedBytes(bytes))),
     repair(input) {
-      for (let at = 16; at + 13 < input.length; ) {
+      for (let at = 16; at + 13 < input.length;) {
         const end = at + 12 + input.readInt32BE(at + 8)
         if (end <= at + 12 || end > input.length) break
         input.writeUInt32BE(adler32(input, 1, at + 12, end), at + 4)
@@ -181,7 +181,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
       const unpacking = gunzip()
       const pieces: Uint8Array[] = []
       let left: Uint8Array | null = input
-      for (let step = unpacking.next(null); !step.done; ) {
+      for (let step = unpacking.next(null); !step.done;) {
         if (step.value !== null) pieces.push(step.value)
         step = unpacking.next(step.value === null ? left : null)
         if (step.value === null) left = null

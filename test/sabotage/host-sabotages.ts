@@ -4,16 +4,7 @@ import { CONF, DATA, EFFECTS, JVM_FLAG, LOGS, SHIMS, UNIT_FILE, type World } fro
 
 /** What a job does to a host. `data` and `config` mean that it finds the existing files through the inventory. */
 export type Step =
-  | 'stop'
-  | 'start'
-  | 'restart'
-  | 'enable'
-  | 'disable'
-  | 'put'
-  | 'remove'
-  | 'data'
-  | 'config'
-  | 'reconfig'
+  'stop' | 'start' | 'restart' | 'enable' | 'disable' | 'put' | 'remove' | 'data' | 'config' | 'reconfig'
 
 export interface Sabotage {
   /** It applies to a job that has one of these steps. */

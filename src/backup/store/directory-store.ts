@@ -172,7 +172,7 @@ async function makeDirectory(directory: string): Promise<void> {
 async function* readChunksAndClose(descriptor: number, file: string): AsyncIterable<Uint8Array> {
   try {
     const { size } = fstatSync(descriptor)
-    for (let position = 0; position < size; ) {
+    for (let position = 0; position < size;) {
       const buffer = Buffer.allocUnsafe(Math.min(READ_BYTES, size - position))
       const { bytesRead } = await readDescriptor(descriptor, buffer, 0, buffer.length, position)
       if (bytesRead === 0) return

@@ -61,7 +61,7 @@ export class ExtractionTarget {
       write: (chunk: Buffer): void => {
         if (!chunk.equals(ZEROS.subarray(0, chunk.length))) {
           this.reserve(chunk.length)
-          for (let at = 0; at < chunk.length; ) at += writeSync(descriptor, chunk, at, chunk.length - at, position + at)
+          for (let at = 0; at < chunk.length;) at += writeSync(descriptor, chunk, at, chunk.length - at, position + at)
         }
         position += chunk.length
       },

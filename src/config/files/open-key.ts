@@ -15,8 +15,7 @@ interface Identity {
 }
 
 export type OpenedKey =
-  | Identity
-  | { readonly state: 'password' | 'key-password' | 'damaged' | 'unknown' | 'empty'; readonly why: string }
+  Identity | { readonly state: 'password' | 'key-password' | 'damaged' | 'unknown' | 'empty'; readonly why: string }
 
 /** Decrypts a client key in memory. `keyPassword` is tried first, unless it is null, and then the store's password. */
 export function openKey(bytes: Uint8Array, password: string, keyPassword: string | null): OpenedKey {

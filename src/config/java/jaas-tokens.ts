@@ -63,7 +63,7 @@ function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
   const text = input.replace(/\r\n?/g, '\n')
   const pattern = new RegExp(TOKEN, 'y')
   let line = 1
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     pattern.lastIndex = at
     const [matched, blankOrLineComment, blockCommentStart, punctuation, quote] = pattern.exec(text)!
     if (isStrict && !STRICT_TOKEN.test(matched)) {

@@ -19,8 +19,7 @@ export interface JaasModule {
 }
 
 export type JaasFile =
-  | { readonly sections: ReadonlyMap<string, readonly JaasModule[]> }
-  | { readonly error: string; readonly line: number }
+  { readonly sections: ReadonlyMap<string, readonly JaasModule[]> } | { readonly error: string; readonly line: number }
 
 export function parseJaas(text: string, isStrict = false): JaasFile {
   try {

@@ -79,7 +79,7 @@ function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
   let isContinuation = false
   // Backslashes escape each other in pairs, so only an unpaired one continues the line.
   let endsInOddBackslash = false
-  for (let at = 0; at < end; ) {
+  for (let at = 0; at < end;) {
     const from = at
     const code = latin1.charCodeAt(at++)
     const isLineEnd = code === LF || code === CR

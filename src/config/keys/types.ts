@@ -1,18 +1,7 @@
 import type { ReleaseLine } from '../release.ts'
 
 export type KeyType =
-  | 'int'
-  | 'long'
-  | 'decimal'
-  | 'boolean'
-  | 'yes-no'
-  | 'port'
-  | 'path'
-  | 'host'
-  | 'class'
-  | 'list'
-  | 'text'
-  | 'password'
+  'int' | 'long' | 'decimal' | 'boolean' | 'yes-no' | 'port' | 'path' | 'host' | 'class' | 'list' | 'text' | 'password'
 
 /**
  * Where a key takes effect. `own`: the parser consumes it, in zoo.cfg only. `passed`: the parser passes it on as the

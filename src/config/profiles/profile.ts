@@ -44,15 +44,7 @@ export type ProfilePart = Partial<Omit<ProfileFile, 'heap'>> & {
 }
 
 type VerbatimField =
-  | 'summary'
-  | 'members'
-  | 'cores'
-  | 'pauseMs'
-  | 'preTouch'
-  | 'logDevice'
-  | 'openFiles'
-  | 'initLimitAtLeast'
-  | 'accepts'
+  'summary' | 'members' | 'cores' | 'pauseMs' | 'preTouch' | 'logDevice' | 'openFiles' | 'initLimitAtLeast' | 'accepts'
 
 /** A complete profile as it is written in YAML, where sizes are text such as `4GiB`. */
 interface ProfileFile extends Pick<Profile, VerbatimField> {

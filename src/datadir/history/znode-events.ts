@@ -8,13 +8,7 @@ import type { AclList, TxnHeader } from '../../formats/txnlog/types.ts'
  * it, usually on expiry (the record gives no reason). multi: deleted inside a multi.
  */
 export type Cause =
-  | 'explicit'
-  | 'multi'
-  | 'session-closed'
-  | 'session-expired'
-  | 'container'
-  | 'ttl'
-  | 'container-or-ttl'
+  'explicit' | 'multi' | 'session-closed' | 'session-expired' | 'container' | 'ttl' | 'container-or-ttl'
 
 /** An absent field is not known from the logs. */
 export interface ZnodeState {

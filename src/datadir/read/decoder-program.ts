@@ -11,8 +11,7 @@ import { textOf } from '../../formats/txnlog/filter.ts'
 import { attempt, interrupted, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 
 export type ProgramDecoded =
-  | { readonly kind: 'program'; readonly value: unknown }
-  | { readonly kind: 'program'; readonly error: string }
+  { readonly kind: 'program'; readonly value: unknown } | { readonly kind: 'program'; readonly error: string }
 
 export interface DecoderProgram {
   readonly command: string

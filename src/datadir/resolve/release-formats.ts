@@ -67,7 +67,7 @@ async function scanToEnd(source: ByteSource): Promise<{ readonly tail: Buffer; r
 export async function releasesFromLog(source: ByteSource): Promise<ReleaseLines | undefined> {
   const bytes = Buffer.from((await source.readAt?.(0, CHUNK_BYTES)) ?? [])
   let lines: ReleaseLines | undefined
-  for (let at = LOG_HEADER_BYTES; at + FIELD.body <= bytes.length; ) {
+  for (let at = LOG_HEADER_BYTES; at + FIELD.body <= bytes.length;) {
     const from = at + RECORD_HEAD_BYTES
     const payloadBytes = bytes.readUInt32BE(at + FIELD.length)
     const to = from + payloadBytes

@@ -198,7 +198,7 @@ class ServerReplay {
     const unreadableBefore = kernel.state().ignored.unreadable
     // `checked.end` is the row that the zxid check refuses, or the end of the batch. `apply` returns early, just after
     // a record whose digest differs, so that record is the row before `at`.
-    for (let at = row; at < checked.end; ) {
+    for (let at = row; at < checked.end;) {
       at = this.apply(batch, at, checked.end, sourceNumber)
       this.digestCheck.recordAnyMismatch(batch, at - 1)
     }

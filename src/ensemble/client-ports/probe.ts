@@ -16,14 +16,7 @@ import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
  * ZooKeeper's. `untested`: the failure says nothing about the port.
  */
 export type ProbeOutcome =
-  | 'answered'
-  | 'presented'
-  | 'mismatch'
-  | 'closed'
-  | 'foreign'
-  | 'refused'
-  | 'silent'
-  | 'untested'
+  'answered' | 'presented' | 'mismatch' | 'closed' | 'foreign' | 'refused' | 'silent' | 'untested'
 
 export interface Probe {
   readonly outcome: ProbeOutcome

@@ -28,7 +28,7 @@ export function snappyEncoder(): SnappyEncoder {
   }
   return {
     *push(piece) {
-      for (let at = 0; at < piece.length; ) {
+      for (let at = 0; at < piece.length;) {
         const part = piece.subarray(at, at + block.length - used)
         block.set(part, used)
         used += part.length

@@ -32,7 +32,7 @@ interface ParsedElement {
 /** Parses the consecutive elements in these bytes. */
 export function readAll(bytes: Uint8Array): readonly Der[] {
   const elements: Der[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { element, end } = readElementAt(bytes, at)
     elements.push(element)
     at = end

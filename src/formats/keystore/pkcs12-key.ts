@@ -21,7 +21,7 @@ export function pkcs12Key(
   const input = Buffer.concat([repeatToBlockSize(salt, block), repeatToBlockSize(secret, block)])
   const purpose = Buffer.alloc(block, use)
   const out: Buffer[] = []
-  for (let produced = 0; produced < length; ) {
+  for (let produced = 0; produced < length;) {
     let digest: Buffer = hashOf(hash, Buffer.concat([purpose, input]), 'buffer')
     for (let i = 1; i < count; i++) digest = hashOf(hash, digest, 'buffer')
     out.push(digest)

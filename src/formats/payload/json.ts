@@ -33,7 +33,7 @@ export function indentJson(text: string): string {
     depth += depthChange
     return `\n${'  '.repeat(depth)}`
   }
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const token = tokenAt(text, at)
     at += token.length
     if (token === '{' || token === '[') indented += token + lineBreak(1)

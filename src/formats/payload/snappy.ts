@@ -56,7 +56,7 @@ function* streamBlocks(bytes: Uint8Array): Generator<Uint8Array> {
 }
 
 function* framedBlocks(bytes: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const type = bytes[at]!
     const [low = 0, middle = 0, high = 0] = bytes.subarray(at + 1, at + CHUNK_HEAD_BYTES)
     const from = at + CHUNK_HEAD_BYTES

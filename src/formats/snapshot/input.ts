@@ -107,7 +107,7 @@ export class SnapshotInput {
   /** Discards `count` bytes, or the rest of the input if it is shorter. */
   async skip(count: number): Promise<void> {
     this.before = NO_PREVIOUS_NODE
-    for (let left = count; left > 0 && (await this.need(1)); ) {
+    for (let left = count; left > 0 && (await this.need(1));) {
       const step = Math.min(left, this.fill - this.at)
       this.at += step
       left -= step

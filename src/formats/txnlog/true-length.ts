@@ -29,7 +29,7 @@ export async function findTrueLength(
 
   // The search for the next record's head counts from the payload, because reading moves the window.
   let searchStart = TXN_HEADER_BYTES + END_MARK_BYTES
-  for (let tries = 0; tries < MAX_CANDIDATE_ENDS && searchStart <= lastSearchStart; ) {
+  for (let tries = 0; tries < MAX_CANDIDATE_ENDS && searchStart <= lastSearchStart;) {
     const payloadAt = window.head + RECORD_HEAD_BYTES
     const nextRecordAt = kernel.search(payloadAt + searchStart, window.fill, limit)
     if (nextRecordAt + RECORD_HEAD_BYTES > window.fill) {

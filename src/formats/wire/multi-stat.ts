@@ -101,7 +101,7 @@ function encode(paths: readonly string[]): Buffer {
     view.setInt32(at + ERROR_AT, UNSET_ERROR)
     view.setInt32(at + HEADER_BYTES, length)
     at += HEADER_BYTES + INT_BYTES
-    for (const end = from + length; from < end; ) body[at++] = pathBytes[from++]!
+    for (const end = from + length; from < end;) body[at++] = pathBytes[from++]!
     // The watch flag stays 0.
     at++
   }

@@ -67,7 +67,7 @@ export function readNames(input: JuteReader): string[] {
   const list = input.bytes(end)
   const text = isAscii(list) ? rest.toString('latin1', 0, end) : undefined
   const names: string[] = []
-  for (let at = INT_BYTES; at <= end; ) {
+  for (let at = INT_BYTES; at <= end;) {
     const to = at + view.getInt32(at - INT_BYTES)
     names.push(text === undefined ? rest.toString('utf8', at, to) : text.slice(at, to))
     at = to + INT_BYTES

@@ -2,7 +2,7 @@
 
 /** Iterates without holding a second copy of the text in memory. */
 export function* linesOf(text: string): Generator<string> {
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const end = text.indexOf('\n', start)
     const line = text.slice(start, end < 0 ? text.length : end)
     yield line.endsWith('\r') ? line.slice(0, -1) : line

@@ -85,15 +85,7 @@ export interface ObserveOptions {
  * unreachable from this host. down: does not respond.
  */
 export type MemberState =
-  | 'leading'
-  | 'following'
-  | 'observing'
-  | 'standalone'
-  | 'read-only'
-  | 'looking'
-  | 'serving'
-  | 'unknown'
-  | 'down'
+  'leading' | 'following' | 'observing' | 'standalone' | 'read-only' | 'looking' | 'serving' | 'unknown' | 'down'
 
 /** Keyed by the mntr names of the newest release, without `zk_`. Other releases and sources are mapped to these. */
 export type Metrics = ReadonlyMap<string, number>
@@ -190,8 +182,7 @@ export interface SourceFailure {
 
 /** The result of a SASL login. It is `untested` if the member has granted no session. */
 export type LoginTest =
-  | { readonly outcome: 'accepted' }
-  | { readonly outcome: 'rejected' | 'untested'; readonly error: ZkopsError }
+  { readonly outcome: 'accepted' } | { readonly outcome: 'rejected' | 'untested'; readonly error: ZkopsError }
 
 export interface ObservedMember {
   readonly address: MemberAddress

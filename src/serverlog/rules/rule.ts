@@ -56,16 +56,7 @@ export type EventKind = StateKind | SymptomKind
 
 /** Matches that produce no event, but update what is known about a member or suppress a later rule. */
 export type MarkerKind =
-  | 'banner'
-  | 'client'
-  | 'fact'
-  | 'noise'
-  | 'peer-start'
-  | 'session'
-  | 'standalone'
-  | 'synced'
-  | 'unmatched'
-  | 'vote'
+  'banner' | 'client' | 'fact' | 'noise' | 'peer-start' | 'session' | 'standalone' | 'synced' | 'unmatched' | 'vote'
 
 /** One entry in the message table. If several rules match the lines of a record, the first one applies. */
 export interface Rule {

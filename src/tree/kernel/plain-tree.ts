@@ -87,7 +87,7 @@ export function createPlainTree(): TreeKernel {
     addAcl: (id, at, length) => acls.add(id, latin1(log.bytes().subarray(at, at + length))),
     loadNodes(from, to, limit, base, source) {
       const input = view()
-      for (let at = from; ; ) {
+      for (let at = from; ;) {
         const node = frameNode(log.bytes(), input, at, to, limit)
         if ('stop' in node) return node
         const stop = pathStop(nodes, node.path)

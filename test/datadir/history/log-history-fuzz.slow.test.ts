@@ -17,7 +17,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 /** The payloads of a log's records. */
 function payloads(bytes: Buffer): Buffer[] {
   const found: Buffer[] = []
-  for (let at = 16; at + 12 < bytes.length && bytes.readInt32BE(at + 8) > 0; ) {
+  for (let at = 16; at + 12 < bytes.length && bytes.readInt32BE(at + 8) > 0;) {
     const length = bytes.readInt32BE(at + 8)
     found.push(bytes.subarray(at + 12, at + 12 + length))
     at += length + 13

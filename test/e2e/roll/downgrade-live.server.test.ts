@@ -39,7 +39,7 @@ function treeOf({ status }: TestEnsemble, id: number, root: string): Promise<Rec
   return withSession({ connect, timeoutMs: 60_000 }, async (session) => {
     await session.sync('/')
     const tree: Record<string, unknown> = {}
-    for (const paths = [root]; paths.length > 0; ) {
+    for (const paths = [root]; paths.length > 0;) {
       const path = paths.pop()!
       const { data, stat } = await session.read(path)
       tree[path] = { data, stat, acl: (await session.acl(path)).acl }

@@ -18,7 +18,7 @@ test.each(scenarioReleases(RELEASES, ['3.9.7']))('%s: the zxid and znode count m
   // sessions of the workload may still expire
   const { dataDir, logDir, clientPort } = ensemble.status.servers[0]!
   let said: string | undefined
-  for (let next = ''; next !== said; ) {
+  for (let next = ''; next !== said;) {
     said = next
     await new Promise((resolve) => setTimeout(resolve, 1000))
     const text = await fourLetterCommand('127.0.0.1', clientPort, 'srvr', { timeoutMs: 10_000 })

@@ -16,7 +16,7 @@ function unpack(packed: Uint8Array, piece = packed.length): { bytes: Buffer; err
   const unpacking = gunzip()
   let at = 0
   try {
-    for (let step = unpacking.next(null); !step.done; ) {
+    for (let step = unpacking.next(null); !step.done;) {
       if (step.value !== null) pieces.push(step.value)
       const wanted = step.value === null && at < packed.length
       step = unpacking.next(wanted ? packed.subarray(at, (at += Math.max(1, piece))) : null)

@@ -94,7 +94,7 @@ test.runIf(FULL)(
 
 function nodesOf(bytes: Buffer, from: number, to: number): number[] {
   const found: number[] = []
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     found.push(at)
     const dataAt = at + 4 + bytes.readUInt32BE(at)
     at = dataAt + 4 + Math.max(0, bytes.readInt32BE(dataAt)) + 68

@@ -96,7 +96,7 @@ export const replyFrame = (xid: number): Buffer => framed(jute(xid, 1n, 0, REPLI
 export function readReplies(stream: Uint8Array, chunkSize: () => number): unknown[] {
   const splitter = new FrameSplitter(1 << 20)
   const values: unknown[] = []
-  for (let at = 0; at < stream.length; ) {
+  for (let at = 0; at < stream.length;) {
     const chunk = Buffer.from(stream.subarray(at, at + chunkSize()))
     at += chunk.length
     for (const frame of splitter.push(chunk))

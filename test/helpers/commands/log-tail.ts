@@ -34,7 +34,7 @@ export function follow(args: readonly string[]): RunningTail {
     stderr,
     zxids: () => zxidsOf(stdout()),
     async until(condition, timeoutMs = 20_000) {
-      for (const end = Date.now() + timeoutMs; !condition(); ) {
+      for (const end = Date.now() + timeoutMs; !condition();) {
         if (Date.now() > end) {
           child.kill('SIGKILL')
           throw new Error(`timed out after ${timeoutMs} ms\nstdout: ${stdout().slice(-2000)}\nstderr: ${stderr()}`)

@@ -132,7 +132,7 @@ export class DamagedFile {
   records(): readonly RecordRange[] {
     const bytes = this.bytes
     const ranges: RecordRange[] = []
-    for (let at = HEADER; at + 12 <= bytes.length; ) {
+    for (let at = HEADER; at + 12 <= bytes.length;) {
       const length = bytes.readInt32BE(at + 8)
       if (length <= 0 || at + 13 + length > bytes.length) break
       ranges.push({ at, end: at + 13 + length })

@@ -82,7 +82,7 @@ export async function wireProxy(target: string, faults: ProxyFaults = {}): Promi
         proxy.largestReply = Math.max(proxy.largestReply, frame.length)
         if (lostReply.xid !== 0 && frame.readInt32BE(0) === lostReply.xid) return
       }
-      for (let at = 0; at < chunk.length && !faults.silent; ) {
+      for (let at = 0; at < chunk.length && !faults.silent;) {
         const piece = chunk.subarray(at, at + Math.min(left, faults.piece?.() ?? chunk.length))
         downstream.write(piece)
         at += piece.length

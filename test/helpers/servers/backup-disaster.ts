@@ -73,7 +73,7 @@ export async function loseEnsemble({
     views.push(await readView(session))
   }
   const writing = (async () => {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       isDone = await withSession({ connect: ensemble.connect, timeoutMs: 5000 }, write).then(
         () => true,
         () => sleep(100, !isWriting && ++failuresAtEnd > 20),

@@ -117,7 +117,7 @@ test('a stream is unframed in whatever pieces it arrives', () => {
     )
     const [bytes, received] = [Buffer.concat(framed), [] as Buffer[]]
     const reader = new FrameReader('m', (piece) => received.push(piece))
-    for (let at = 0; at < bytes.length; ) reader.add(bytes.subarray(at, (at += 1 + (next() % (at < 50 ? 9 : 70_000)))))
+    for (let at = 0; at < bytes.length;) reader.add(bytes.subarray(at, (at += 1 + (next() % (at < 50 ? 9 : 70_000)))))
     expect(reader.finish()).toMatchObject({ exitCode: 3, stderr: 'oops' })
     expect(Buffer.concat(received).equals(payload)).toBe(true)
   }

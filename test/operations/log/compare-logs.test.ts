@@ -344,7 +344,7 @@ test('any changed byte with a valid checksum gives a verdict, never an exception
   const whole = log(txns)
   const a = member([whole])
   const b = join(stage, 'swept')
-  for (let at = 16; at < whole.length; ) {
+  for (let at = 16; at < whole.length;) {
     const length = whole.readUInt32BE(at + 8)
     for (let byte = 0; byte < length; byte += FULL ? 1 : 3) {
       const bytes = Buffer.from(whole)

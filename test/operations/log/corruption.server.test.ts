@@ -76,7 +76,7 @@ function damage(bytes: Buffer, end: number, random: () => number): void {
 
 /** A changed byte in the body of the record around `at`, with a fresh checksum: bodies that no server wrote. */
 function restamped(bytes: Buffer, at: number, random: () => number): void {
-  for (let start = 16; start + 13 < bytes.length; ) {
+  for (let start = 16; start + 13 < bytes.length;) {
     const length = bytes.readInt32BE(start + 8)
     const end = start + 12 + length
     if (length < 40 || end > bytes.length) return

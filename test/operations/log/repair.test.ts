@@ -45,7 +45,7 @@ interface Rec {
 /** The whole records that a log begins with. */
 function recordsOf(bytes: Buffer): Rec[] {
   const records: Rec[] = []
-  for (let at = 16; at + 12 < bytes.length && bytes.readInt32BE(at + 8) > 0; ) {
+  for (let at = 16; at + 12 < bytes.length && bytes.readInt32BE(at + 8) > 0;) {
     const end = at + bytes.readInt32BE(at + 8) + 13
     if (end > bytes.length) break
     records.push({ at, zxid: bytes.readBigInt64BE(at + 24), bytes: bytes.subarray(at, end) })

@@ -41,7 +41,7 @@ function gunzipped(bytes: Buffer): Buffer {
   try {
     const unpacking = gunzip()
     let given = false
-    for (let step = unpacking.next(null); !step.done; ) {
+    for (let step = unpacking.next(null); !step.done;) {
       if (step.value !== null) pieces.push(step.value)
       const next = step.value === null ? (given ? null : bytes) : null
       if (step.value === null) given = true

@@ -26,7 +26,7 @@ export type Lists = readonly (readonly [ref: bigint, list: AclList])[]
 /** Reads consecutive ACLs, which must end exactly at `end`. */
 export async function consecutiveAcls(input: SnapshotInput, from: number, end: number): Promise<Lists | undefined> {
   const lists: (readonly [bigint, AclList])[] = []
-  for (let at = from; at !== end; ) {
+  for (let at = from; at !== end;) {
     const entry = await aclEntryAt(input, at, end)
     if (entry === undefined) return undefined
     lists.push([entry.ref, entry.list])
@@ -43,7 +43,7 @@ export async function readableAcls(
 ): Promise<{ lists: Map<bigint, AclList>; first: number | undefined }> {
   const lists = new Map<bigint, AclList>()
   let first: number | undefined
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     const entry = await aclEntryAt(input, at, end)
     if (entry === undefined || !entry.list.every(({ perms }) => perms > 0 && perms <= PERM.all)) {
       at++

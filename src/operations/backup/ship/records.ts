@@ -56,7 +56,7 @@ export async function lastLoggedZxid(source: Source): Promise<bigint | undefined
 
 export function runsOf(batch: RecordBatch): Run[] {
   const runs: Run[] = []
-  for (let row = 0; row < batch.count; ) {
+  for (let row = 0; row < batch.count;) {
     const end = row + 1 === batch.count ? batch.count : batch.kernel.firstIrregularStep(row + 1, batch.count)
     runs.push({ row, fromZxid: zxidAt(batch, row), toZxid: zxidAt(batch, end - 1) })
     row = end

@@ -3,8 +3,7 @@
 import type { ValueKind, ValueKinds } from '../../../support/value-kinds.ts'
 
 export type ExpectedValue =
-  | { readonly kind: 'options'; readonly options: readonly string[] }
-  | { readonly kind: ValueKind }
+  { readonly kind: 'options'; readonly options: readonly string[] } | { readonly kind: ValueKind }
 
 export const NO_VALUE: ExpectedValue = { kind: 'nothing' }
 

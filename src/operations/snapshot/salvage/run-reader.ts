@@ -44,7 +44,7 @@ export async function openRuns({ file, namedForm }: SnapshotFile, signal: AbortS
       const overlapBytes = Math.max(0, position - from)
       usedBytes = 0
       await append(previousTail.subarray(previousTail.length - overlapBytes))
-      for (let at = from + overlapBytes; at < to; ) {
+      for (let at = from + overlapBytes; at < to;) {
         const until = Math.min(to, at + STEP_BYTES)
         await reader.copy(at, until, append)
         at = until

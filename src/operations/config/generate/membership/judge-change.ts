@@ -20,8 +20,7 @@ import { serverFlags } from './server-flags.ts'
 
 /** `reinstall`: no rollout is known to be safe, so no server may run with the old files. */
 export type Rollout =
-  | { readonly by: 'reconfig' | 'reinstall' }
-  | { readonly by: 'restarts'; readonly order: readonly RolloutStep[] }
+  { readonly by: 'reconfig' | 'reinstall' } | { readonly by: 'restarts'; readonly order: readonly RolloutStep[] }
 
 export const REINSTALL: Rollout = { by: 'reinstall' }
 export const USE_RECONFIG = 'Deploy the present members with --reconfig first, and then change them'
