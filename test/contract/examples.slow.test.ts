@@ -5,7 +5,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
 import { examplesIn } from '../helpers/cli/example-places.ts'
 import { ROOT, run } from '../helpers/cli/run.ts'
-import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 
 const examples = examplesIn('files')
@@ -52,7 +51,7 @@ test('the offline guard catches forbidden access', async () => {
   expect([spawn, socket, native].map(({ exitCode }) => exitCode)).toEqual([99, 99, 99])
 })
 
-test.runIf(HAS_NATIVE_CLIENT)('the guard catches an ES import of the native client', async () => {
+test('the guard catches an ES import of the native client', async () => {
   const imported = await run(process.execPath, ['--import', GUARD, '-e', "import('zookeeper')"], { cwd: ROOT })
   expect(imported.exitCode).toBe(99)
 })

@@ -11,7 +11,6 @@ import { supportWarning } from '../../scripts/package/runtime.ts'
 import { releaseFiles } from '../../scripts/release/content.ts'
 import { findProgram } from '../../src/sandbox/programs.ts'
 import { type CliResult, ROOT, run } from '../helpers/cli/run.ts'
-import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { keytabLogin, startKdc } from '../helpers/programs/kdc.ts'
 import { createPathDirectory, shouldTestWith, testWith } from '../helpers/programs/required.ts'
@@ -24,8 +23,7 @@ const RUNTIME = process.env.ZKOPS_TEST_RUNTIME ?? process.execPath
 const MAINTAINER = { DEBFULLNAME: 'Release Team', DEBEMAIL: 'release@example.org' }
 const NOBODY = [findProgram('setpriv')!, '--reuid=65534', '--regid=65534', '--clear-groups']
 
-// A release includes the native client.
-describe.runIf(HAS_NATIVE_CLIENT && shouldTestWith('dpkg-shlibdeps'))('a release', () => {
+describe.runIf(shouldTestWith('dpkg-shlibdeps'))('a release', () => {
   let folder: string
   let release: string
   let path: string

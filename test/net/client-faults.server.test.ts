@@ -3,7 +3,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Session, type SessionOptions, withSession } from '../../src/net/client/session.ts'
 import { zkops } from '../helpers/cli/run.ts'
-import { CLIENTS } from '../helpers/clients/native-client.ts'
 import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 import { type WireProxy, wireProxy } from '../helpers/mocks/wire-proxy.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
@@ -57,13 +56,16 @@ test('reassembles replies that arrive in pieces of a few bytes', async () => {
   expect(proxy.connections).toBe(1)
 })
 
-test.each(CLIENTS)('znode get reads 3 MiB in delayed pieces with the %s client', async (client) => {
-  await using proxy = await wireProxy(server.connect, { piece: () => 16 << 10, delayMs: 2 })
-  const args = ['znode', 'get', '/large', '--json', '--timeout', '60s', '--connect', proxy.connect]
-  const { exitCode, stdout, stderr } = await zkops(args, { env: { ZKOPS_CLIENT: client } })
-  expect(exitCode, stderr).toBe(0)
-  expect(stdout.includes(LARGE.toString('base64'))).toBe(true)
-})
+test.each(['builtin', 'native'] as const)(
+  'znode get reads 3 MiB in delayed pieces with the %s client',
+  async (client) => {
+    await using proxy = await wireProxy(server.connect, { piece: () => 16 << 10, delayMs: 2 })
+    const args = ['znode', 'get', '/large', '--json', '--timeout', '60s', '--connect', proxy.connect]
+    const { exitCode, stdout, stderr } = await zkops(args, { env: { ZKOPS_CLIENT: client } })
+    expect(exitCode, stderr).toBe(0)
+    expect(stdout.includes(LARGE.toString('base64'))).toBe(true)
+  },
+)
 
 test('reads are repeated in the same session when connections are cut in the middle of replies', async () => {
   const random = seeded(2)

@@ -11,7 +11,6 @@ import {
   withSession,
 } from '../../src/net/client/session.ts'
 import { newerRequestsSuite } from '../helpers/assertions/session-suite.ts'
-import { CLIENTS } from '../helpers/clients/native-client.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
@@ -31,7 +30,9 @@ describe.each(RELEASES)('a server of %s', (zookeeper) => {
   })
   afterAll(() => ensemble?.down())
 
-  describe.each(CLIENTS)('with the %s client', (client) => conformance(client, minor, () => ensemble))
+  describe.each(['builtin', 'native'] as const)('with the %s client', (client) =>
+    conformance(client, minor, () => ensemble),
+  )
 })
 
 function conformance(client: ClientName, minor: number, server: () => TestEnsemble): void {

@@ -7,7 +7,6 @@ import { errorCodeOf } from '../../src/net/client/errors.ts'
 import { type Session, type SessionOptions, withSession } from '../../src/net/client/session.ts'
 import { runCommand } from '../../src/net/remote/run.ts'
 import { createCertificates, type TestCertificates, tlsProperties } from '../helpers/certificates/client-tls.ts'
-import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 import { reservePorts } from '../helpers/servers/ports.ts'
@@ -97,7 +96,7 @@ describe('without a server', () => {
     await expect(open(`127.0.0.1:${silentPort}`, { tls: {} })).rejects.toMatchObject({ code: 'server.timeout' })
   })
 
-  test.runIf(HAS_NATIVE_CLIENT)('a child process does not inherit the connection', async () => {
+  test('a child process does not inherit the connection', async () => {
     const opening = open(`127.0.0.1:${silentPort}`, { client: 'native' }).catch(() => {})
     // The wait includes loading the native client.
     await vi.waitFor(() => expect(readdirSync('/proc/self/fd').some(isConnection)).toBe(true), WAIT_MS)

@@ -11,7 +11,6 @@ import { withSession } from '../../../src/net/client/session.ts'
 import { createCertificates, type TestCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
 import { WITHOUT_NATIVE_CLIENT, zkops } from '../../helpers/cli/run.ts'
 import { connectedSessions } from '../../helpers/clients/ensemble-state.ts'
-import { PREFERRED_CLIENT } from '../../helpers/clients/native-client.ts'
 import { canary, LENIENT_LIMITS } from '../../helpers/commands/health-canary.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
@@ -126,7 +125,7 @@ describe('a standalone server', () => {
     const nodeArgs = WITHOUT_NATIVE_CLIENT
     const resultOf = async (options: Parameters<typeof zkops>[1]) =>
       JSON.parse((await zkops([...args, '--json'], options)).stdout)
-    expect(await resultOf({})).toMatchObject({ status: 'ok', client: PREFERRED_CLIENT })
+    expect(await resultOf({})).toMatchObject({ status: 'ok', client: 'native' })
     expect(await resultOf({ nodeArgs })).toMatchObject({ status: 'ok', client: 'builtin' })
     expect(await resultOf({ env: { ZKOPS_CLIENT: 'builtin' } })).toMatchObject({ status: 'ok', client: 'builtin' })
     const without = { nodeArgs, env: { ZKOPS_CLIENT: 'native' } }

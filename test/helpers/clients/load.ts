@@ -3,7 +3,6 @@ import { underlyingError } from '../../../src/net/client/errors.ts'
 import { type Session, withSession } from '../../../src/net/client/session.ts'
 import { ZkopsError } from '../../../src/support/errors.ts'
 import { zkops } from '../cli/run.ts'
-import { PREFERRED_CLIENT } from './native-client.ts'
 
 /**
  * A client that writes continuously and records the acknowledged writes. It is the native client where that is
@@ -49,7 +48,7 @@ export async function startLoad(connect: string): Promise<Load> {
   }
   const run = async () => {
     while (!stopped) {
-      await withSession({ connect, timeoutMs: 10_000, client: PREFERRED_CLIENT }, write).catch(() => sleep(100))
+      await withSession({ connect, timeoutMs: 10_000, client: 'native' }, write).catch(() => sleep(100))
     }
   }
   const running = run()
