@@ -64,7 +64,7 @@ test.each(BAD)('a port that %s is down in time and delays no other', async (_wha
 test('ignores the AdminServer of another server', async () => {
   const other = { command: 'configuration', error: null, server_id: 9, client_port: 1 }
   const body = `HTTP/1.1 200 OK\r\n\r\n${JSON.stringify(other)}`
-  await using lying = await fakeMember({ kind: 'garbage', bytes: Buffer.from(body) })
+  await using lying = await fakeMember({ kind: 'pages', pages: { 'GET /commands/configuration HTTP/1.1': body } })
   await using good = await fakeMember(GOOD)
   const { members } = await ask([place(good.port, lying.port, 1)])
   expect(members[0]!.answer?.via).toBe('4lw')

@@ -48,7 +48,6 @@ function answer(socket: Socket, behaviour: FakeBehaviour): void {
   if (behaviour.kind === 'silent') return
   if (behaviour.kind === 'full') return void socket.resetAndDestroy()
   if (behaviour.kind === 'garbage') return void socket.end(behaviour.bytes)
-  if (behaviour.kind === 'half') return void socket.write(behaviour.text)
   if (behaviour.kind === 'endless') {
     const more = () => {
       while (socket.writable && socket.write('zk_key\t1\n'.repeat(1000)));
@@ -57,6 +56,7 @@ function answer(socket: Socket, behaviour: FakeBehaviour): void {
     return more()
   }
   socket.once('data', async (data) => {
+    if (behaviour.kind === 'half') return void socket.write(behaviour.text)
     const request = data.toString()
     if (behaviour.kind === 'pages') return void socket.end(behaviour.pages[request.split('\r\n', 1)[0]!] ?? '')
     const reply = behaviour.words[request] ?? `${request} is not executed because it is not in the whitelist.\n`
