@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { PackagingError, type Runtime } from './runtime.ts'
+import { systemLibraryDirectory } from './system-libraries.ts'
 
 export const addonFile = (name: string): string => `build/Release/${name}.node`
 
@@ -17,9 +18,12 @@ export function addonFor(name: string, runtime: Runtime, work: string): string {
   return loadError(runtime.executable, installed) === undefined ? installed : compile(name, runtime, work)
 }
 
-/** Returns why a runtime cannot load a module, or undefined if it can. */
+/** Returns why a runtime cannot load a module with the libraries of the distribution, or undefined if it can. */
 export function loadError(node: string, module: string): string | undefined {
-  const { status, signal, stderr } = spawnSync(node, ['-e', 'require(process.argv[1])', module], { encoding: 'utf8' })
+  const { status, signal, stderr } = spawnSync(node, ['-e', 'require(process.argv[1])', module], {
+    env: { ...process.env, LD_LIBRARY_PATH: systemLibraryDirectory() },
+    encoding: 'utf8',
+  })
   return status === 0 ? undefined : (signal ?? stderr.trim())
 }
 
@@ -36,7 +40,8 @@ function compile(name: string, { prefix, version }: Runtime, work: string): stri
   // npm puts its own node-gyp on the PATH.
   const { status, stderr } = spawnSync('npm', ['exec', '--offline', '--call', 'node-gyp rebuild'], {
     cwd: copy,
-    env: { ...process.env, npm_config_nodedir: prefix },
+    // The compiler may be newer than the distribution's libstdc++.
+    env: { ...process.env, npm_config_nodedir: prefix, LDFLAGS: '-static-libstdc++' },
     encoding: 'utf8',
     maxBuffer: 1 << 28,
   })

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, extname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
+import { systemLibraryDirectory } from './system-libraries.ts'
 
 export interface DebianPackage {
   readonly version: string
@@ -85,12 +86,16 @@ function dependencies(lib: string, work: string): string {
   const binaries = execFileSync('find', [lib, '-name', 'node', '-type', 'f', '-o', '-name', '*.node'], {
     encoding: 'utf8',
   })
-  const found = execFileSync('dpkg-shlibdeps', ['-O', ...binaries.trim().split('\n')], {
-    cwd: work,
-    encoding: 'utf8',
-    // it warns of all that the addon uses of Node itself
-    stdio: 'pipe',
-  })
+  const found = execFileSync(
+    'dpkg-shlibdeps',
+    ['-O', `-l${systemLibraryDirectory()}`, ...binaries.trim().split('\n')],
+    {
+      cwd: work,
+      encoding: 'utf8',
+      // it warns of all that the addon uses of Node itself
+      stdio: 'pipe',
+    },
+  )
   return found.replace('shlibs:Depends=', '').trim()
 }
 

@@ -3,11 +3,25 @@
  * no Node.
  */
 
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import {
+  chmodSync,
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { supportWarning } from '../../scripts/package/runtime.ts'
+import { systemLibraryDirectory } from '../../scripts/package/system-libraries.ts'
 import { releaseFiles } from '../../scripts/release/content.ts'
 import { findProgram } from '../../src/sandbox/programs.ts'
 import { type CliResult, ROOT, run } from '../helpers/cli/run.ts'
@@ -26,6 +40,7 @@ const NOBODY = [findProgram('setpriv')!, '--reuid=65534', '--regid=65534', '--cl
 describe.runIf(shouldTestWith('dpkg-shlibdeps'))('a release', () => {
   let folder: string
   let release: string
+  let runtime: string
   let path: string
   let messages: string
 
@@ -33,7 +48,8 @@ describe.runIf(shouldTestWith('dpkg-shlibdeps'))('a release', () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-release-test-'))
     chmodSync(folder, 0o755)
     release = join(folder, 'release')
-    messages = await make(release)
+    runtime = copyRuntime(join(folder, 'node'))
+    messages = await make(release, runtime)
     await ok('tar', '-xzf', join(release, `${ARCHIVE}.tar.gz`), '-C', folder)
     await ok('sh', '-c', 'dpkg-deb -x "$1"/*.deb "$2"', 'sh', release, join(folder, 'root'))
     path = createPathDirectory(join(folder, 'path'), ['sh', 'dirname', 'readlink'])
@@ -104,10 +120,11 @@ describe.runIf(shouldTestWith('dpkg-shlibdeps'))('a release', () => {
     test.each([
       ['zookeeper', 'Promise'],
       ['kerberos', 'initializeClient'],
-    ])('has the native package %s', async (name, member) => {
+    ])("has the native package %s, which needs only the distribution's libraries", async (name, member) => {
       const home = join(folder, program.startsWith('root/') ? 'root/usr/lib/zkops' : ARCHIVE)
       const script = `const { default: it } = await import('${name}'); console.log(typeof it.${member})`
-      const loaded = await run(join(home, 'runtime/node'), ['--input-type=module', '-e', script], { cwd: home })
+      const env = { LD_LIBRARY_PATH: systemLibraryDirectory() }
+      const loaded = await run(join(home, 'runtime/node'), ['--input-type=module', '-e', script], { cwd: home, env })
       expect(loaded).toMatchObject({ exitCode: 0, stdout: 'function\n' })
     })
   })
@@ -146,15 +163,24 @@ describe.runIf(shouldTestWith('dpkg-shlibdeps'))('a release', () => {
     async () => {
       const again = join(folder, 'again')
       mkdirSync(again)
-      await make(again)
+      await make(again, runtime)
       expect(readFileSync(join(again, 'SHA256SUMS'), 'utf8')).toBe(readFileSync(join(release, 'SHA256SUMS'), 'utf8'))
     },
     300_000,
   )
 })
 
-const make = (release: string) =>
-  ok(process.execPath, '--import=tsx', 'scripts/package/main.ts', release, '--runtime', RUNTIME)
+/** Lays out Node as its archive does. An installed Node may lack its license, so that file is a stand-in. */
+function copyRuntime(prefix: string): string {
+  const executable = realpathSync(RUNTIME)
+  cpSync(executable, join(prefix, 'bin/node'))
+  symlinkSync(join(executable, '../../include'), join(prefix, 'include'))
+  writeFileSync(join(prefix, 'LICENSE'), 'A stand-in for the license of Node.\n')
+  return prefix
+}
+
+const make = (release: string, runtime: string) =>
+  ok(process.execPath, '--import=tsx', 'scripts/package/main.ts', release, '--runtime', runtime)
 
 async function ok(command: string, ...args: readonly string[]): Promise<string> {
   const { exitCode, stderr } = await run(command, args, { cwd: ROOT, env: MAINTAINER })
