@@ -2,7 +2,7 @@
 # writable.
 #   docker build -t zkops:local .
 # Another base image needs Node, npm, sh and tar. Node has its own list of CA certificates.
-ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim
+ARG BASE_IMAGE=docker.io/library/node:26-bookworm-slim
 
 FROM ${BASE_IMAGE} AS build
 USER 0

@@ -17,7 +17,7 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     # The packages include the Node of this image, and its Debian release determines the glibc that they need.
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
@@ -50,7 +50,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           name: release

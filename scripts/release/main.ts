@@ -1,5 +1,5 @@
 /*
- * The logic of the release workflow. It imports no npm package, so Node 24 runs it in a clone without an installation.
+ * The logic of the release workflow. It imports no npm package, so Node 26 runs it in a clone without an installation.
  *   node scripts/release/main.ts check TAG   checks the tag against package.json and the changelog, and prints the notes
  *   node scripts/release/main.ts draft TAG   checks the same, and attaches the files in release/ to a draft release
  */

@@ -2,18 +2,22 @@ name: Set up
 description: Installs Node, the tools of the tests and the dependencies in a Debian container, and builds zkops.
 inputs:
   node:
-    description: The major version of Node. The default is the oldest supported one, on which all tiers are known to pass.
-    default: "20"
+    description: The major version of Node. The default is the one that the image and the packages contain.
+    default: "26"
 runs:
   using: composite
   steps:
-    - name: Install Java and Maven
+    - name: Install Maven
       shell: bash
       run: |
         # The checkout belongs to the runner's user, and the container runs as root.
         git config --global --add safe.directory "$GITHUB_WORKSPACE"
         apt-get update -qq
-        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends default-jdk-headless maven python3-venv
+        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends maven python3-venv
+    - uses: actions/setup-java@v6
+      with:
+        distribution: temurin
+        java-version: 25
     - uses: actions/setup-node@v7
       with:
         node-version: ${{ inputs.node }}
