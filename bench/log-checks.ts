@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { withOrdinarySpaces } from '../test/helpers/oracles/toolkit-times.ts'
 import type { BenchLog } from './log-files.ts'
 import type { Peers } from './log-peers.ts'
 import { type Command, ENV } from './measure.ts'
@@ -26,7 +27,7 @@ export function checkOutputs(zkops: (...args: string[]) => Command, peers: Peers
   if ('command' in peers.reader) same("ZooKeeper's reader", Number(output(peers.reader.command(folder)).toString()))
   if ('command' in peers.c) same(peers.c.library, Number(output(peers.c.command(file)).toString()))
   if ('command' in peers.toolkit) {
-    const theirs = output(peers.toolkit.command(file))
+    const theirs = Buffer.from(withOrdinarySpaces(output(peers.toolkit.command(file)).toString()))
     const ours = output(zkops('log', 'dump', '--format', 'toolkit', file))
     if (!ours.equals(theirs)) throw new Error('log dump --format toolkit differs from what TxnLogToolkit prints')
   }

@@ -27,6 +27,13 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(stage, { recursive: true }))
 
+/** The model has the messages of Java 17. Java 25 has reworded those of String.substring and String.charAt. */
+const wordingsOf = (error: string | null) => [
+  error,
+  error?.replace(/^begin 0, end 2, length/, 'Range [0, 2) out of bounds for length'),
+  error?.replace(/^String index out of range: -1$/, 'Index -1 out of bounds for length 0'),
+]
+
 describe.each(ORACLE_RELEASES)('%s', (release) => {
   test(`agrees with the model on ${CASES.length} configurations`, async () => {
     const output = await runJava(release, 'ConfigOracle', [], `${paths.join('\n')}\n`)
@@ -40,7 +47,7 @@ describe.each(ORACLE_RELEASES)('%s', (release) => {
       view.addResolved('g::1', { error: 'g::1: Name or service not known' })
       const ours = predictVerdict(path, view, releaseOf(release)!)
       const real = JSON.parse(theirs[i]!) as { accepted: boolean; serverError: string | null }
-      const same = ours.accepted === real.accepted && ours.serverError === real.serverError
+      const same = ours.accepted === real.accepted && wordingsOf(ours.serverError).includes(real.serverError)
       return same ? [] : [{ name, ours, real }]
     })
     expect(different).toEqual([])

@@ -7,6 +7,7 @@ import type { Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
 import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
 import { type CliOptions, zkops } from '../../helpers/cli/run.ts'
 import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { withOrdinarySpaces } from '../../helpers/oracles/toolkit-times.ts'
 import { runJava } from '../../helpers/oracles/zookeeper.ts'
 import { sampled } from '../../helpers/runner/sample.ts'
 
@@ -18,7 +19,7 @@ async function toolkit(logs: readonly string[], timeZone = 'UTC'): Promise<strin
   const outputs = logs.map((_, i) => join(folder, `tool-${timeZone.replaceAll('/', '-')}-${i}`))
   const input = logs.map((file, i) => `${file}\t${outputs[i]}\n`).join('')
   await runJava('3.9.7', 'ToolkitOracle', [], input, [`-Duser.timezone=${timeZone}`])
-  return outputs.map((file) => readFileSync(file, 'utf8'))
+  return outputs.map((file) => withOrdinarySpaces(readFileSync(file, 'utf8')))
 }
 
 async function ours(file: string, options: CliOptions = {}): Promise<string> {
@@ -141,5 +142,7 @@ test.each(sampled(TIME_ZONES, 2))('the local time of %s', async (timeZone) => {
   // winter, summer, and both sides of noon and midnight
   const times = [1_769_000_000_000n, 1_784_000_000_000n, 1_784_030_000_000n, 1_800_057_599_000n, 1_800_057_600_000n]
   const file = written('times', log(times.map((timeMs, i) => create(BigInt(i + 1), '/a', 'x', { timeMs }))))
-  expect(await ours(file, { env: { TZ: timeZone } })).toBe((await toolkit([file], timeZone))[0])
+  // Java 25 has no abbreviation for Sao Paulo, and zkops keeps that of Java 17.
+  const expected = (await toolkit([file], timeZone))[0]!.replaceAll(' GMT-03:00 ', ' BRT ')
+  expect(await ours(file, { env: { TZ: timeZone } })).toBe(expected)
 })
