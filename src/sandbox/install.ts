@@ -16,7 +16,7 @@ import { isRunning, processIdentity } from './process.ts'
 import { findJava, findMaven, runProgram } from './programs.ts'
 import { artifactXml, EXTRA_ARTIFACTS } from './releases.ts'
 
-const COPY_GOAL = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'
+const COPY_GOAL = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'
 
 export function releaseDirectory(version: string): string {
   return join(cacheDirectory(), 'zookeeper', version)
@@ -83,9 +83,9 @@ async function sweep(parent: string): Promise<void> {
   }
 }
 
-/** Maven's first error has the cause, and the others are advice on its own options. */
+/** Maven's first error has the cause, which may continue on indented lines. The others are advice on its own options. */
 function mavenFailed(version: string, output: string): ZkopsError {
-  const text = stripVTControlCharacters(output).trim()
+  const text = stripVTControlCharacters(output).trim().replaceAll('\n[ERROR] \t', ' ')
   const cause = /^\[ERROR\] (.+?)(?: -> \[Help \d+\])?$/m.exec(text)?.[1] ?? text.split('\n').at(-1)
   return new ZkopsError('environment.install', `Maven could not download ZooKeeper ${version}: ${cause}`, {
     hint: 'Check the release and the access to a Maven repository, or set --zookeeper-home or ZOOKEEPER_HOME to an extracted ZooKeeper release.',

@@ -49,7 +49,7 @@ async function providerJar(release: string): Promise<string> {
   const directory = join(cacheDirectory(), 'prometheus-provider')
   const jar = join(directory, `zookeeper-prometheus-metrics-${release}.jar`)
   if (existsSync(jar)) return jar
-  const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy'
+  const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy'
   const artifact = `-Dartifact=org.apache.zookeeper:zookeeper-prometheus-metrics:${release}`
   const { exitCode, stdout } = await run(findMaven(), ['-B', '-q', goal, artifact, `-DoutputDirectory=${directory}`])
   expect(exitCode, stdout).toBe(0)

@@ -19,7 +19,7 @@ export async function prometheusJars(): Promise<string> {
   try {
     const [pom, jars] = [join(download, 'pom.xml'), join(download, 'lib')]
     writeFileSync(pom, POM)
-    const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'
+    const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'
     const { exitCode, stdout } = await run(findMaven(), ['-B', '-q', '-f', pom, goal, `-DoutputDirectory=${jars}`])
     if (exitCode !== 0) throw new Error(`cannot download the Prometheus provider: ${stdout}`)
     // Another worker may have finished first.
