@@ -60,7 +60,9 @@ test('keytool reads a PKCS12 store on its host', async () => {
 })
 
 test.for(['TLSv1.2', 'TLSv1.3'] as const)('a member relays a handshake of %s', async (maxVersion) => {
-  const server = createServer({ key: pem, cert: pem, requestCert: true, maxVersion }).listen(0, '127.0.0.1')
+  // Like a JVM, this mock accepts the client's first curve. Node 26 would ask for its own in a second round trip.
+  const options = { key: pem, cert: pem, requestCert: true, maxVersion, ecdhCurve: 'P-256:X25519' }
+  const server = createServer(options).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const place = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
   const served = await relayedChain(place, shell, { timeoutMs: 30_000, signal }).finally(() => server.close())
