@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { generateLog } from '../../../bench/generate-log.ts'
-import { peakMemoryMiB } from '../../helpers/cli/peak-memory.ts'
+import { peakMemoryMiB, STREAMING_LIMIT_MIB } from '../../helpers/cli/peak-memory.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-memory-'))
 const small = join(folder, 'log.1')
@@ -25,6 +25,6 @@ test.each([
 ])('%s needs no more memory for a larger log', async (_name, args) => {
   const little = await peakMemoryMiB(0, 'log', ...args, small)
   const much = await peakMemoryMiB(0, 'log', ...args, large)
-  expect(much).toBeLessThan(80)
+  expect(much).toBeLessThan(STREAMING_LIMIT_MIB)
   expect(much).toBeLessThan(little * 1.15)
 })

@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { create, creates, log, writeOldFile } from '../../helpers/builders/log.ts'
 import { BASE, COMPRESSIONS, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
-import { peakMemoryMiB } from '../../helpers/cli/peak-memory.ts'
+import { peakMemoryMiB, STREAMING_LIMIT_MIB } from '../../helpers/cli/peak-memory.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { FIXTURES, FULL } from '../../helpers/fixtures/fixtures.ts'
 import { sampled } from '../../helpers/runner/sample.ts'
@@ -100,7 +100,7 @@ test.each([['verify'], ['salvage']])(
     bytes.writeInt32BE(60 << 20, bytes.indexOf('/app/n77') + '/app/n77'.length)
     writeFileSync(damaged, bytes)
     const flags = name === 'salvage' ? ['--output', join(folder, 'salvaged'), '--execute'] : []
-    const [exitCode, most] = name === 'verify' ? [1, 80] : [0, 90]
+    const [exitCode, most] = name === 'verify' ? [1, STREAMING_LIMIT_MIB] : [0, STREAMING_LIMIT_MIB + 10]
     // not the 60 MiB that the length claims
     expect(await peakMemoryMiB(exitCode, 'snapshot', name, damaged, ...flags)).toBeLessThan(most)
   },
@@ -130,7 +130,7 @@ describe.each(COMPRESSIONS.filter(([end]) => FULL || end === '.gz'))('compressed
     const exitCode = name === 'lint' ? 1 : 0
     const little = await peakMemoryMiB(exitCode, 'snapshot', name, small, ...flags)
     const much = await peakMemoryMiB(exitCode, 'snapshot', name, large, ...flags)
-    expect(much).toBeLessThan(80)
+    expect(much).toBeLessThan(STREAMING_LIMIT_MIB)
     expect(much).toBeLessThan(little * 1.2)
   })
 })
@@ -146,12 +146,12 @@ describe('a file with an extreme compression ratio', () => {
   }
   // sessions, access lists, length of a path
   test.each([
-    ['nothing', Buffer.alloc(0), 80],
-    ['as many sessions', Buffer.concat([head, ints(2 ** 31 - 1)]), 80],
-    ['a path as long', Buffer.concat([head, ints(0, 0, 2 ** 31 - 1)]), 80],
-    ['a path as long as is believed', Buffer.concat([head, ints(0, 0, 60 << 20)]), 80],
-    ['a value as long', Buffer.concat([head, ints(0, 0, 0, 2 ** 31 - 1)]), 80],
-  ])('%s is declared but only zeros follow', { tags: ['slow'] }, async (_name, front, most) => {
+    ['nothing', Buffer.alloc(0)],
+    ['as many sessions', Buffer.concat([head, ints(2 ** 31 - 1)])],
+    ['a path as long', Buffer.concat([head, ints(0, 0, 2 ** 31 - 1)])],
+    ['a path as long as is believed', Buffer.concat([head, ints(0, 0, 60 << 20)])],
+    ['a value as long', Buffer.concat([head, ints(0, 0, 0, 2 ** 31 - 1)])],
+  ])('%s is declared but only zeros follow', { tags: ['slow'] }, async (_name, front) => {
     const packed = [
       [gzipSync(front), gzipSync(zeros), '.gz'],
       [snappy(front), snappy(zeros), '.snappy'],
@@ -160,7 +160,7 @@ describe('a file with an extreme compression ratio', () => {
       const bomb = join(folder, `snapshot.2${end}`)
       writeFileSync(bomb, Buffer.concat([first, ...Array.from({ length: TIMES }, () => rest)]))
       expect((await zkops(['snapshot', 'verify', bomb])).exitCode).toBe(1)
-      expect(await peakMemoryMiB(1, 'snapshot', 'verify', bomb)).toBeLessThan(most)
+      expect(await peakMemoryMiB(1, 'snapshot', 'verify', bomb)).toBeLessThan(STREAMING_LIMIT_MIB)
     }
   })
 })
