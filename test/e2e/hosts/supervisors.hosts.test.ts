@@ -143,7 +143,8 @@ describeInFull('a unit', () => {
     await host.must('mv /root/environment /etc/sysconfig/zookeeper')
 
     await ensemble.writeInventory({ exec: 'ssh {host}' })
-    expect(await output(ensemble, `${RESTART} --execute`, 2)).toMatch(/only root can see its process.*run as root/)
+    expect(await output(ensemble, `${RESTART} --execute`, 2)).toMatch(/only root can see its process.*Run: .* --sudo/)
+    await output(ensemble, `${RESTART} --dry-run --sudo`)
     await host.must("sed -i '/^admin/s|ALL$|/usr/bin/systemctl stop zookeeper|' /etc/sudoers")
     await ensemble.writeInventory({
       exec: 'ssh {host}',
