@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { withLock } from '../../src/support/lock.ts'
+import { CAN_SWITCH_USER } from '../helpers/runner/switch-user.ts'
 
 let folder: string
 let lock: string
@@ -29,7 +30,7 @@ test('a stale lock causes no wait', async () => {
   expect(await withLock(lock, async () => 'done', 0)).toBe('done')
 })
 
-test.skipIf(process.getuid?.() !== 0)('a stale lock of root does not block other users', async () => {
+test.runIf(CAN_SWITCH_USER)('a stale lock of root does not block other users', async () => {
   mkdirSync(join(lock, '999999999-1'), { recursive: true })
   chownSync(folder, 65534, 65534)
   process.seteuid!(65534)

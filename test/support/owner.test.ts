@@ -6,6 +6,7 @@ import { asOwner } from '../../src/support/owner/as-owner.ts'
 import { controlOf, realPathForWrite } from '../../src/support/owner/control.ts'
 import * as owner from '../../src/support/owner/fs.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
+import { CAN_SWITCH_USER } from '../helpers/runner/switch-user.ts'
 
 const [SERVER, OTHER] = [4242, 4343]
 const REFUSED = expect.objectContaining({ code: 'refused.link' })
@@ -89,7 +90,7 @@ describe.skipIf(process.getuid?.() !== 0)('root in the directory of another user
     expect(fs.readdirSync(at('canary'))).toEqual(['file', 'new'])
   })
 
-  test('is the owner for one call, even if that fails', async () => {
+  test.runIf(CAN_SWITCH_USER)('is the owner for one call, even if that fails', async () => {
     const at = tree()
     const before = credentials()
     expect(await asOwner([at('data/file')], credentials)).toEqual([SERVER, SERVER, [SERVER]])

@@ -20,6 +20,7 @@ import { parseLocations } from '../../../src/operations/znode/copy/locations.ts'
 import { fileSource } from '../../../src/operations/znode/copy/sources.ts'
 import { addToHash } from '../../../src/operations/znode/copy/spooled-subtree.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { CAN_SWITCH_USER } from '../../helpers/runner/switch-user.ts'
 
 test.each([
   ['/a /b', 'live /a, live /b'],
@@ -86,7 +87,7 @@ function subtreeOf(values: Record<string, string>) {
 test('a download keeps an existing directory with its owner and mode', async () => {
   const directory = scratchDirectory()
   mkdirSync(join(directory, 'lost+found'))
-  if (process.getuid!() === 0) chownSync(directory, 4242, 4242)
+  if (CAN_SWITCH_USER) chownSync(directory, 4242, 4242)
   const { ino, uid, mode } = statSync(directory)
   const { signal } = new AbortController()
   await installFiles(subtreeOf({ '/': 'top', '/a': 'inner', '/a/b': 'leaf' }), directory, signal)
