@@ -33,7 +33,7 @@ async function addInstance(host: Host, name: string, id: number, settings: strin
 }
 
 const serves = (host: Host, address: string) =>
-  until(`${address} serves`, async () => (await host.run(`echo srvr | nc ${address}`)).stdout.includes('Mode'))
+  until(`${address} serves`, async () => (await host.run(`echo srvr | nc -w 3 ${address}`)).stdout.includes('Mode'))
 
 describeInFull('the wrong target', () => {
   test('two servers on a host: the one that runs is not preferred', async () => {
@@ -41,7 +41,7 @@ describeInFull('the wrong target', () => {
     const host = ensemble.host(1)
     const { type } = operatorShell(host)
     await ensemble.stop(1)
-    await host.must('systemctl reset-failed')
+    await host.must('systemctl disable zookeeper && systemctl reset-failed')
     await addInstance(host, 'solr', 1, 'clientPort=2181\nclientPortAddress=127.0.0.1')
     await serves(host, '127.0.0.1 2181')
     // The first installation has data, but its unit is neither enabled nor failed.
@@ -256,7 +256,7 @@ describeInFull('the wrong target', () => {
     const host = ensemble.host(1)
     const { type } = operatorShell(host)
     await ensemble.stop(1)
-    await host.must('systemctl reset-failed')
+    await host.must('systemctl disable zookeeper && systemctl reset-failed')
     const ids = [1, 2, 3]
     const list = ids.map((id) => `server.${id}=localhost:288${id}:388${id}`).join('\n')
     for (const id of ids) await addInstance(host, `member${id}`, id, `clientPort=218${id}\n${list}`)
