@@ -60,7 +60,8 @@ describeInFull('what brought the operator', () => {
       expect(await type(commandIn(failure, 'For the whole log, run'))).toContain('Operation not permitted')
     }
 
-    await host.must(`docker rm -f broken && docker run ${options} --name zk zookeeper:3.9.5`)
+    const volumes = '-v data:/data -v datalog:/datalog'
+    await host.must(`docker rm -f broken && docker run ${options} ${volumes} --name zk zookeeper:3.9.5`)
     await containersServe(host, ['zk'])
     const doctor = 'zkops doctor -c docker://zk'
     expect(await type(doctor)).not.toContain('Latest')

@@ -1,7 +1,8 @@
 /* Why a member that is back went down, and which session expired. The logs are written here, and the hosts are mocks. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { inventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { containerOf } from '../../../src/net/platform/container.ts'
+import * as platform from '../../../src/net/platform/restart-record.ts'
 import { containerRecord, podRecord } from '../../../src/net/platform/restart-record.ts'
 import {
   heapDumpSources,
@@ -109,6 +110,17 @@ test.each([
   }
   const restart = await restartRecordOf({ host: 'zk3', exec: null }, survey, NO_LOGS, { sinceMs: 0 })
   expect(restart?.reason).toBe(reason)
+})
+
+test.each([
+  ['has ended before', { FinishedAt: at(5) }, 'container zk3 was not started by its restart policy'],
+  ['runs for the first time', {}, undefined],
+])('a container without older data %s', async (_, State, reason) => {
+  using _engine = vi.spyOn(platform, 'readRestartRecord').mockResolvedValue(containerRecord({ State }, CONTAINER))
+  const inventory = { servers: [{ id: 3, host: 'zk3' }], exec: 'docker exec -i {host} sh -c' }
+  const [server] = inventoryEnsemble('zk', inventory).servers
+  const survey = { process: { startedAtMs: 1000 }, directories: [] }
+  expect((await restartRecordOf(server, survey, NO_LOGS, { sinceMs: 0 }))?.reason).toBe(reason)
 })
 
 describe('heap dumps', () => {

@@ -78,12 +78,15 @@ export async function restartRecordOf(
 
   const wasRead = (name: string): boolean => logs.some((log) => log.name === name)
   const hasPreviousLog = wasRead('container.previous.log')
-  if (!hasPreviousLog && !hasDataBefore(survey, startedAtMs)) return undefined
+  const hasRunBefore = hasPreviousLog || hasDataBefore(survey, startedAtMs)
 
   // Kubernetes lacks a previous log exactly if the status of the pod has no earlier termination.
   const lacksPreviousLog = !hasPreviousLog && wasRead('container.log') && problems.length === 0
-  if (container.platform === 'kubernetes' && lacksPreviousLog) return newPodRecord(container)
-  return readRestartRecord(container, runWithin(request))
+  if (container.platform === 'kubernetes' && lacksPreviousLog) return hasRunBefore ? newPodRecord(container) : undefined
+
+  // A server without writes may have no older file, but the platform has recorded the end of its run.
+  const record = await readRestartRecord(container, runWithin(request))
+  return hasRunBefore || record.endedAt !== undefined ? record : undefined
 }
 
 function bootRecord({ host }: TargetServer, survey: Survey, startedAtMs: number): RestartRecord | undefined {
