@@ -38,9 +38,13 @@ export default class ZnodeImport extends ZnodeChangeCommand {
   async run(): Promise<ZnodeChangeResult> {
     const { args, flags } = await this.parse(ZnodeImport)
     const file = await openExport(args.file, { edited: flags.accept?.includes('edited') === true, signal: this.signal })
-    const options = { ...this.changeOptions(flags), file, to: flags.to, onConflict: flags['on-conflict'] }
-    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
-      this.applyPrepared(await planImport(connection, options), flags),
-    )
+    try {
+      const options = { ...this.changeOptions(flags), file, to: flags.to, onConflict: flags['on-conflict'] }
+      return await withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
+        this.applyPrepared(await planImport(connection, options), flags),
+      )
+    } finally {
+      file.close()
+    }
   }
 }

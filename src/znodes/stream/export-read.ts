@@ -20,6 +20,8 @@ export interface ExportFile {
   readonly records: AsyncIterable<ZnodeRecord>
   /** Valid after the last record. True if counters were derived from a file that has had znodes removed. */
   hasLowCounters(): boolean
+  /** Releases the file if its records were not read to the end. Node 26 throws if it collects an open file. */
+  close(): void
 }
 
 export interface ReadExportOptions {
@@ -84,7 +86,9 @@ export async function openExport(path: string, options: ReadExportOptions): Prom
       }
     }
   }
-  return { header, records: records(), hasLowCounters: () => lacksZnodes && hasDerivedCounters }
+  // The result is not awaited, because it would wait for a pending read of a pipe.
+  const close = (): void => void batches.return(undefined).catch(() => undefined)
+  return { header, records: records(), hasLowCounters: () => lacksZnodes && hasDerivedCounters, close }
 }
 
 /** An archive has already been extracted to a directory. Throws `input.export` unless it contains exactly one file. */

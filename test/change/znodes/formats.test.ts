@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { aclSummary, OPEN, sameAcl } from '../../../src/change/znodes/acl.ts'
@@ -9,6 +9,7 @@ import { parseAcl } from '../../../src/change/znodes/parse-acl.ts'
 import { readUndoFile } from '../../../src/change/znodes/read-undo-file.ts'
 import { createSpool } from '../../../src/change/znodes/spool.ts'
 import { openUndoFile, type UndoEntry, undoLines } from '../../../src/change/znodes/undo-file.ts'
+import { attempt } from '../../../src/support/errors.ts'
 import { openExport } from '../../../src/znodes/stream/export-read.ts'
 import { exportChunks } from '../../../src/znodes/stream/export-write.ts'
 import type { ZnodeRecord } from '../../../src/znodes/stream/record.ts'
@@ -79,6 +80,16 @@ describe('export files', () => {
     writeFileSync(file, content)
     return collect((await openExport(file, { edited, signal })).records)
   }
+
+  test('a file whose records were not read can be closed', async () => {
+    const file = join(scratchDirectory(), 'e.jsonl')
+    writeFileSync(file, await written(randomTree(1, 5)))
+    const openFiles = () => readdirSync('/proc/self/fd').map((fd) => attempt(() => readlinkSync(`/proc/self/fd/${fd}`)))
+    const opened = await openExport(file, { edited: false, signal })
+    expect(openFiles()).toContain(file)
+    opened.close()
+    await expect.poll(openFiles).not.toContain(file)
+  })
 
   test.each([1, 2, 3])(
     'random tree %i is read back exactly, also with a byte order mark and CRLF',

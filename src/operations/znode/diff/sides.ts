@@ -16,7 +16,7 @@ import { isHostAddress } from '../../../support/host-address.ts'
 import { rateLimiter } from '../../../support/rate-limit.ts'
 import { isWithin } from '../../../support/znode-path.ts'
 import { findingsOf } from '../../../znodes/live/reads.ts'
-import { looksLikeExport, openExport } from '../../../znodes/stream/export-read.ts'
+import { type ExportFile, looksLikeExport, openExport } from '../../../znodes/stream/export-read.ts'
 import { liveRecords } from '../../../znodes/stream/live.ts'
 import { offlineRecords } from '../../../znodes/stream/offline.ts'
 import type { ZnodeRecord } from '../../../znodes/stream/record.ts'
@@ -77,7 +77,10 @@ export async function withSide<T>(
 ): Promise<T> {
   const { location: name } = treeOptions
   if (kind === 'directory') return work(await openDirectorySide(treeOptions, options))
-  if (kind === 'export') return work(await openExportSide(name, options))
+  if (kind === 'export') {
+    const file = await openExport(name, options)
+    return work(exportSide(name, file)).finally(file.close)
+  }
   return withConnection(await target.live(), { ...options, readOnly: true }, (connection) =>
     work(liveSide(connection, options)),
   )
@@ -118,8 +121,7 @@ async function openDirectorySide(
   }
 }
 
-async function openExportSide(name: string, options: SideOptions): Promise<Side> {
-  const file = await openExport(name, options)
+function exportSide(name: string, file: ExportFile): Side {
   const { path: root, chroot, zxid } = file.header
   const records: Side['records'] = (path, _, newRoot) => {
     if (isWithin(path, root)) return rebaseRecords(file.records, path, newRoot)
