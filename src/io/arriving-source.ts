@@ -2,6 +2,7 @@
 import { readSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import { closeIfAbandoned } from './abandoned-files.ts'
 import type { ByteSource } from './byte-source.ts'
 import { withQuietFile } from './quiet-open.ts'
 
@@ -24,7 +25,7 @@ export function arrivingSource(
     .finally(() => {
       isSettled = true
     })
-  return {
+  const source: ByteSource = {
     compression: 'none',
     sizeBytes,
     async read(into) {
@@ -45,4 +46,6 @@ export function arrivingSource(
       if (isSettled) await closing
     },
   }
+  closeIfAbandoned(source.read, handleIfComplete)
+  return source
 }

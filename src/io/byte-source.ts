@@ -4,6 +4,7 @@ import { fstatSync, readSync, type Stats } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { SNAPPY_MAGIC } from '../formats/compression/snappy.ts'
 import { fileError, interrupted, throwFileError, withFileErrors, ZkopsError } from '../support/errors.ts'
+import { closeIfAbandoned } from './abandoned-files.ts'
 import { type Compression, compressionOf, createDecompressor } from './decompress.ts'
 import type { Reopen } from './gzip-reader.ts'
 import { fromChunks, type Read, readFully } from './pieces.ts'
@@ -77,6 +78,7 @@ async function createSource(
 ): Promise<ByteSource> {
   const fd = handle?.fd ?? STDIN
   const cursor = descriptorCursor(fd)
+  closeIfAbandoned(cursor.read, handle)
   const isSeekable = stat.isFile()
   const readRaw = isSeekable ? fileReader(cursor.read, signal) : streamReader(handle, cursor.read, signal)
 
@@ -155,15 +157,14 @@ export async function openAt(
 ): Promise<Pick<ByteSource, 'read' | 'close'>> {
   let position = offset
   const handle = await openQuietly(resolveStdinPath(file)).catch(throwFileError(file))
-  return {
-    read: async (into) => {
-      if (signal?.aborted) throw interrupted()
-      const { bytesRead } = await handle.read(into, 0, into.length, position)
-      position += bytesRead
-      return bytesRead
-    },
-    close: () => handle.close(),
+  const read: Read = async (into) => {
+    if (signal?.aborted) throw interrupted()
+    const { bytesRead } = await handle.read(into, 0, into.length, position)
+    position += bytesRead
+    return bytesRead
   }
+  closeIfAbandoned(read, handle)
+  return { read, close: () => handle.close() }
 }
 
 /** Presents generated chunks as an uncompressed source. */

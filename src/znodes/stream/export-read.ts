@@ -20,7 +20,7 @@ export interface ExportFile {
   readonly records: AsyncIterable<ZnodeRecord>
   /** Valid after the last record. True if counters were derived from a file that has had znodes removed. */
   hasLowCounters(): boolean
-  /** Releases the file if its records were not read to the end. Node 26 throws if it collects an open file. */
+  /** Releases the file if its records were not read to the end. */
   close(): void
 }
 
