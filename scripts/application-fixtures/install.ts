@@ -4,11 +4,11 @@ import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { cacheDirectory } from '../../src/sandbox/directories.ts'
+import { COPY_GOAL } from '../../src/sandbox/install.ts'
 import { findMaven, runProgram } from '../../src/sandbox/programs.ts'
 import { sha256 } from '../../src/support/sha256.ts'
 import type { Application } from './applications.ts'
 
-const COPY_GOAL = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'
 const LOGGING = ['org.slf4j:slf4j-api:1.7.36', 'org.slf4j:slf4j-reload4j:1.7.36']
 /** A second logging back end, and JSP support whose snapshot dependencies are not on Maven Central. */
 const UNWANTED_GROUPS = ['ch.qos.logback', 'org.glassfish.web']

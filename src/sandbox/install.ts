@@ -6,17 +6,19 @@ import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { releaseOf } from '../config/release.ts'
 import { createAppDirectory } from '../support/app-directory.ts'
+import { DAY_MS } from '../support/duration.ts'
 import { interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { statOf } from '../support/file-status.ts'
 import { packageRoot } from '../support/package-root.ts'
 import type { Progress } from '../support/progress.ts'
 import { renderTemplate } from '../support/template.ts'
 import { cacheDirectory } from './directories.ts'
-import { isRunning, processIdentity } from './process.ts'
 import { findJava, findMaven, runProgram } from './programs.ts'
 import { artifactXml, EXTRA_ARTIFACTS } from './releases.ts'
 
-const COPY_GOAL = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'
+export const DEPENDENCY_PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0'
+export const COPY_GOAL = `${DEPENDENCY_PLUGIN}:copy-dependencies`
+const WORK_PREFIX = '.installing-'
 
 export function releaseDirectory(version: string): string {
   return join(cacheDirectory(), 'zookeeper', version)
@@ -28,7 +30,7 @@ export function releaseDirectory(version: string): string {
  * 1. A POM is rendered that lists the release and the jars that the release's own POM omits.
  * 2. The locally installed Maven copies them to a temporary directory.
  * 3. That directory is renamed to its final path, so installation is atomic and concurrent installations do not
- *    conflict. The next installation removes the leftovers of one that was killed.
+ *    conflict. A later installation removes the leftovers of one that was killed.
  *
  * Installs `version` if necessary, and returns its directory. The jars are in `lib/`.
  * Throws `environment.java`, `environment.maven` or `environment.install`.
@@ -44,9 +46,7 @@ export async function installRelease(
   const parent = join(directory, '..')
   await createAppDirectory(parent, 'ZKOPS_CACHE')
   await sweep(parent)
-  const { pid, startedAt } = processIdentity(process.pid)!
-  // One process may install a release twice at the same time.
-  const workDirectory = join(parent, `.installing-${pid}-${startedAt}-${randomUUID()}`)
+  const workDirectory = join(parent, `${WORK_PREFIX}${randomUUID()}`)
   await mkdir(workDirectory)
   try {
     progress.step(`installing ZooKeeper ${version} with Maven …`)
@@ -74,12 +74,14 @@ async function renderPom(version: string): Promise<string> {
   })
 }
 
-/** Removes the leftovers of installations that were killed. */
+/** Removes the leftovers of killed installations. Their age decides, because containers and hosts can share a cache. */
 async function sweep(parent: string): Promise<void> {
   for (const name of await readdir(parent)) {
-    const match = /^\.installing-(\d+)-([^-]+)-/.exec(name)
-    if (match === null || isRunning({ pid: Number(match[1]), startedAt: match[2]! })) continue
-    await rm(join(parent, name), { recursive: true, force: true })
+    if (!name.startsWith(WORK_PREFIX)) continue
+    const path = join(parent, name)
+    const modifiedAt = statOf(path)?.mtimeMs
+    const isLeftover = modifiedAt !== undefined && Date.now() - modifiedAt > DAY_MS
+    if (isLeftover) await rm(path, { recursive: true, force: true })
   }
 }
 

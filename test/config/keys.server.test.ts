@@ -5,6 +5,7 @@ import { aliasOf, defaultOf, isKnownKey, isReadBy, KEYS, keySpec } from '../../s
 import { isSince, RELEASE_LINES, releaseOf } from '../../src/config/release.ts'
 import { consumedAs } from '../../src/config/verdict/static-keys.ts'
 import { cacheDirectory } from '../../src/sandbox/directories.ts'
+import { DEPENDENCY_PLUGIN } from '../../src/sandbox/install.ts'
 import { findMaven } from '../../src/sandbox/programs.ts'
 import { run } from '../helpers/cli/run.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
@@ -49,7 +50,7 @@ async function providerJar(release: string): Promise<string> {
   const directory = join(cacheDirectory(), 'prometheus-provider')
   const jar = join(directory, `zookeeper-prometheus-metrics-${release}.jar`)
   if (existsSync(jar)) return jar
-  const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy'
+  const goal = `${DEPENDENCY_PLUGIN}:copy`
   const artifact = `-Dartifact=org.apache.zookeeper:zookeeper-prometheus-metrics:${release}`
   const { exitCode, stdout } = await run(findMaven(), ['-B', '-q', goal, artifact, `-DoutputDirectory=${directory}`])
   expect(exitCode, stdout).toBe(0)

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../../../src/sandbox/directories.ts'
+import { COPY_GOAL } from '../../../../src/sandbox/install.ts'
 import { findMaven } from '../../../../src/sandbox/programs.ts'
 import { run } from '../../cli/run.ts'
 
@@ -19,8 +20,7 @@ export async function prometheusJars(): Promise<string> {
   try {
     const [pom, jars] = [join(download, 'pom.xml'), join(download, 'lib')]
     writeFileSync(pom, POM)
-    const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'
-    const { exitCode, stdout } = await run(findMaven(), ['-B', '-q', '-f', pom, goal, `-DoutputDirectory=${jars}`])
+    const { exitCode, stdout } = await run(findMaven(), ['-B', '-q', '-f', pom, COPY_GOAL, `-DoutputDirectory=${jars}`])
     if (exitCode !== 0) throw new Error(`cannot download the Prometheus provider: ${stdout}`)
     // Another worker may have finished first.
     if (!existsSync(directory)) renameSync(jars, directory)
