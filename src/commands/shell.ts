@@ -58,12 +58,17 @@ export default class Shell extends ShellCommand {
 
   /** If this fails, the shell keeps its session. */
   private async connect(argv: readonly string[], login?: EnteredLogin): Promise<void> {
-    const { flags } = await this.parse(Shell, [...argv])
-    const previousSession = this.session
-    const targets = new LoginResolver(login)
-    this.session = await openShellSession(await targets.live(liveOptions(flags)), liveContext(this.signal))
-    this.targets = targets
-    this.targetName = targets.shown!.name
+    const { session: previousSession, targets: previousTargets } = this
+    // The resolver is replaced first, because `parse` makes it announce the server that it finds.
+    this.targets = new LoginResolver(login)
+    try {
+      const { flags } = await this.parse(Shell, [...argv])
+      this.session = await openShellSession(await this.targets.live(liveOptions(flags)), liveContext(this.signal))
+    } catch (error) {
+      if (previousSession !== undefined) this.targets = previousTargets
+      throw error
+    }
+    this.targetName = this.targets.shown!.name
     this.inheritedFlags = tokenize('shell', { ...Shell.baseFlags, ...Shell.flags }, argv)
     await previousSession?.close()
   }

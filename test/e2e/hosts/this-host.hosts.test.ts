@@ -99,7 +99,7 @@ describeOnHosts('on a member', () => {
       expect(mail).not.toContain('Using')
     }
     const offline = ['log history /app', 'data purge', 'data doctor', 'backup create --repo backups']
-    await expectFound(host, offline)
+    await expectFound(host, [...offline, 'shell'])
     if (FULL) await expectFound(host, ['config lint', 'diagnose'], [0, 1])
 
     expect(await type('zkops data repair --remedy data.resync --sudo --execute')).toMatch(
