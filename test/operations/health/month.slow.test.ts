@@ -23,7 +23,8 @@ vi.mock('../../../src/ensemble/assess.ts', () => ({
 vi.mock('../../../src/operations/health/details.ts', () => ({
   collectDetails: async (overview: Overview) => ({
     overview,
-    details: { local: new Map(), certificates: [], clients: new Map() },
+    // The mock clock never jumps, so its origin is constant.
+    details: { local: new Map(), certificates: [], clients: new Map(), clockOriginMs: 0 },
   }),
 }))
 vi.mock('../../../src/operations/health/measure.ts', () => ({ measureLatency: () => {} }))
