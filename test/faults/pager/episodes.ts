@@ -79,6 +79,8 @@ async function plannedRestart(site: Site, watch: Watch, id: number, isChecked: b
 export const EPISODES: Readonly<Record<EpisodeName, Play>> = {
   async 'lost host'(site, watch, id) {
     const heal = await loseHost(site, id)
+    // The followers of a lost leader still serve until they notice its loss.
+    await site.ensemble.leader(...othersOf(site, id))
     await site.ensemble.serving(...othersOf(site, id))
     await watch.expectReport(`the loss of zk${id}`, NO_SPARE)
     if (watch.jobs.some(({ host, kind }) => kind === 'backup' && site.lostHosts.has(host))) {
