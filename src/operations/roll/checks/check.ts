@@ -41,10 +41,12 @@ export const refusedRoll = (refused: Refusal | null): RollJudgement => ({
 /** The refusals that failed handshakes can cause, because the affected members are running but not serving. */
 const HANDSHAKE_REFUSALS = ['refused.degraded', 'refused.no-leader']
 
-/** Whether accepting an outage would lift a refusal of the ensemble's state. */
-function isLiftedByDowntime(refused: Refusal, unhealthy: Refusal | null, { overview }: RollView): boolean {
-  if (refused !== unhealthy) return false
-  const { code } = refused
+/**
+ * Whether a refusal of the ensemble's state gives advice that assumes usable files: to accept an outage, or to start the
+ * servers that a pending list names.
+ */
+export function assumesUsableFiles({ code }: Refusal, { overview, rollout }: RollView): boolean {
+  if (code === 'refused.degraded') return rollout !== undefined
   const answers = overview.members.flatMap(({ answer }) => answer ?? [])
   const isOnlyServer = answers.length === 1 && answers[0]!.state === 'standalone'
   return code === 'refused.no-spare' || (code === 'refused.standalone' && isOnlyServer)
@@ -70,10 +72,11 @@ export async function checkRoll(
 
   const isIdle = ids.length === 0 && kind.kind !== 'reconfig enable'
   if (isIdle) return refusedRoll(refused ?? blocked ?? unhealthy)
-  if (refused !== null && !isLiftedByDowntime(refused, unhealthy, view)) return refusedRoll(refused)
+  const isFinal = refused !== null && (refused !== unhealthy || !assumesUsableFiles(refused, view))
+  if (isFinal) return refusedRoll(refused)
   const obstacle = refused ?? blocked
   if (obstacle !== null) {
-    // An outage must not be suggested while the server would lose its data, or reject its zoo.cfg.
+    // That advice must not be given while a server would lose its data, or reject its zoo.cfg.
     return refusedRoll(await preferFileRefusal(obstacle, steps, surveys, roll))
   }
 
