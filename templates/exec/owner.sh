@@ -83,9 +83,10 @@ give() {
 }
 
 # Some versions of sync take no files, but a write that the disk has refused is a failure.
+# Without -d, the sync of Rust coreutils ignores the files, flushes all file systems and reports no error.
 flush() {
-  why=$(LC_ALL=C sync "$@" 2>&1) || case $why in
-    *"output error"* | *"I/O error"* | *"No space"* | *"uota exceeded"*) echo "$why" >&2; return 1 ;;
+  why=$(LC_ALL=C sync -d "$@" 2>&1) || case $why in
+    *"output error"* | *"I/O error"* | *"No space"* | *"uota exceeded"* | *"Read-only file"* | *"Stale file"*) echo "$why" >&2; return 1 ;;
     *) sync ;;
   esac
 }

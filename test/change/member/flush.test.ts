@@ -1,4 +1,4 @@
-/* A script named sync stands in for a failing disk, and for a sync that takes no files. */
+/* A script named sync is a mock of a failing disk, and of the versions of that program. */
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,15 +6,19 @@ import { expect, test } from 'vitest'
 import { packagedScript } from '../../../src/net/remote/script.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
-test('flush reports a write that the disk has refused', () => {
+const failWith = (error: string): string => `{ echo "${error}" >&2; exit 1; }`
+const IO_ERROR = failWith("sync: error syncing 'file': Input/output error")
+
+test.each([
+  ['fails if the disk has refused the write', `[ $# = 0 ] || ${IO_ERROR}`, 1],
+  ['fails if the file system has become read-only', `[ $# = 0 ] || ${failWith('sync: Read-only file system')}`, 1],
+  ['fails with Rust coreutils, which flush the named file only with -d', `[ "$1" != -d ] || ${IO_ERROR}`, 1],
+  ['falls back to a sync that takes no files', `[ $# = 0 ] || ${failWith('extra operand')}`, 0],
+])('flush %s', (_, sync, expected) => {
   const directory = scratchDirectory()
-  const statusAfter = (error: string) => {
-    writeFileSync(join(directory, 'sync'), `#!/bin/sh\n[ $# = 0 ] || { echo "${error}" >&2; exit 1; }\n`, {
-      mode: 0o755,
-    })
-    return spawnSync('/bin/sh', ['-ec', `${packagedScript('owner')}\nflush file`], {
-      env: { PATH: `${directory}:${process.env.PATH}` },
-    }).status
-  }
-  expect([statusAfter('error syncing file: Input/output error'), statusAfter('extra operand')]).toEqual([1, 0])
+  writeFileSync(join(directory, 'sync'), `#!/bin/sh\n${sync}\n`, { mode: 0o755 })
+  const { status } = spawnSync('/bin/sh', ['-ec', `${packagedScript('owner')}\nflush file`], {
+    env: { PATH: `${directory}:${process.env.PATH}` },
+  })
+  expect(status).toBe(expected)
 })
