@@ -12,6 +12,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
+import { quoted } from '../../support/shell-words.ts'
 import { type CompareDataResult, compareMembers } from '../data/compare.ts'
 import { type EpochOptions, type MemberEpochs, readEpochs } from '../data/epoch/inspect.ts'
 import { highestKnownEpoch } from '../data/epoch/suspicious.ts'
@@ -64,7 +65,11 @@ export async function readSurvivors(locations: readonly DataLocation[], options:
     why,
     droppedRanges,
     knownEpoch: members.map(highestEpochOf).reduce(maxOf),
-    refused: authoritative === null ? noTruthRefusal(comparison) : missingLogsRefusal(authoritative, options),
+    refused:
+      authoritative === null
+        ? noTruthRefusal(comparison)
+        : (choiceRefusal(authoritative, droppedRanges, comparison, options) ??
+          missingLogsRefusal(authoritative, options)),
     findings: [
       ...comparison.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
       ...droppedRanges.map((run) => droppedRangeFinding(run, comparison)),
@@ -104,14 +109,34 @@ function highestEpochOf(member: MemberEpochs): bigint {
   return [accepted, currentTmp].reduce((max, epoch) => maxOf(max, numberIn(epoch) ?? 0n), highestKnownEpoch(member))
 }
 
-function droppedRangeFinding(run: CompareDataResult['only'][number], { directories }: CompareDataResult): Finding {
-  const { where, kind, fromZxid, toZxid, records } = run
-  // Such a directory extends past the end of the authoritative one, but is damaged further on.
-  const extendsFurther = kind === 'behind' && directories.some(({ directory, sound }) => directory === where && !sound)
+type DroppedRange = CompareDataResult['only'][number]
+
+/** The range is from a survivor that continues past the end of the authoritative one, but is damaged further on. */
+const extendsFurther = ({ where, kind }: DroppedRange, { directories }: CompareDataResult): boolean =>
+  kind === 'behind' && directories.some(({ directory, sound }) => directory === where && !sound)
+
+/** An intact survivor is not chosen automatically over a damaged one with later transactions, which may be acknowledged. */
+function choiceRefusal(
+  { location }: MemberEpochs,
+  droppedRanges: readonly DroppedRange[],
+  comparison: CompareDataResult,
+  { truth }: SurvivorOptions,
+): Refusal | null {
+  const later = droppedRanges.find((range) => extendsFurther(range, comparison))
+  if (later === undefined || truth !== undefined) return null
+  const problem = `${later.where} is damaged, but has ${plural(later.records, 'transaction')} that ${location.directory} lacks`
+  const choices = `To recover them up to the damage, pass --truth ${quoted(later.where)} --accept-loss. To drop them, pass --truth ${quoted(location.directory)}`
+  return refusal('no-truth', `${problem}. ${choices}`)
+}
+
+function droppedRangeFinding(run: DroppedRange, comparison: CompareDataResult): Finding {
+  const { where, fromZxid, toZxid, records } = run
   const range = fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
   const message = `not recovered from this survivor: ${range} (${plural(records, 'transaction')})`
   const evidence = { fromZxid, toZxid, records }
-  const remedy = extendsFurther ? `To recover them up to the damage, pass --truth ${where} --accept-loss.` : undefined
+  const remedy = extendsFurther(run, comparison)
+    ? `To recover them up to the damage, pass --truth ${where} --accept-loss.`
+    : undefined
   return recoverFinding('recover.left-out', 'warning', message, { file: where, zxid: fromZxid, evidence, remedy })
 }
 

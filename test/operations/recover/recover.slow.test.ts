@@ -195,7 +195,8 @@ describe('refusals', () => {
   test('explains how to use a damaged survivor that has more transactions', async () => {
     damage(2)
     shorten(1, 8)
-    const { change } = await recover([1, 2])
+    expect(await refusal([1, 2])).toBe('refused.no-truth')
+    const { change } = await recover([1, 2], { truth: join(place, '1/data') })
     const truth = join(place, '2/data')
     const left = change.findings.find(({ code }) => code === 'recover.left-out')
     expect(left?.remedy).toContain(`--truth ${truth} --accept-loss`)
