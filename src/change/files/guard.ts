@@ -1,3 +1,4 @@
+import { pendingUnitOf } from '../../datadir/installation/pending-unit.ts'
 import { localServerOf } from '../../datadir/local-server.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { runningServer } from '../../datadir/running-server.ts'
@@ -13,7 +14,7 @@ export interface OfflineChange extends Change {
   readonly directories?: readonly string[]
 }
 
-/** Refuses if a running server uses one of the directories. `directory` is the path as the user gave it. */
+/** Refuses if a server uses one of the directories, or is about to. `directory` is the path as the user gave it. */
 export async function runningServerRefusal(
   directory: string,
   directories: readonly string[],
@@ -24,8 +25,18 @@ export async function runningServerRefusal(
     if (server !== undefined) {
       return refusal('running-server', `a running server is using ${directory}: ${server.why}`, { ...server })
     }
+    const unitRefusal = pendingUnitRefusal(directory, dir)
+    if (unitRefusal !== undefined) return unitRefusal
   }
   return undefined
+}
+
+/** A server that systemd starts during a change could load a mixture of old and new files, and write to them. */
+function pendingUnitRefusal(name: string, directory: string): Refusal | undefined {
+  const unit = pendingUnitOf(directory)
+  if (unit === undefined) return undefined
+  const why = `${unit} is about to start a server on ${name}. Run "systemctl stop ${quoted(unit)}" as root first`
+  return refusal('running-server', why)
 }
 
 /** The usual refusal invites a stop, which would lose a tree that exists only in memory. */

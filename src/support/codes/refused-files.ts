@@ -147,7 +147,7 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
   'refused.running-server': {
     summary: 'A running server is in the way.',
     cause:
-      'A process, an open port or a changing file suggests that a server uses the directory. Or a server on the host of a new member has the same ports, directories or unit, or an old member runs during a recovery.',
+      'A process, an open port or a changing file suggests that a server uses the directory, or a systemd unit is about to start one there. Or a server on the host of a new member has the same ports, directories or unit, or an old member runs during a recovery.',
     remedy:
       'To change its files, omit the path on the host of the server, or pass its address or --member: zkops then stops it if that is safe. Without access to its host, see "zkops help doctor". For output, choose a directory that no server uses. For a new member, check the host name, or give it other ports, directories and commands.',
   },

@@ -27,6 +27,21 @@ async function outputOf(host: Host, line: string, user = 'root'): Promise<string
 }
 
 describeOnHosts('printed advice passes the gates of the start that it leads to', () => {
+  test('the files of a unit that waits to restart are changed only after the printed stop', LIMIT, async () => {
+    await using ensemble = await deploy(1)
+    const host = ensemble.host(1)
+    await host.write('/etc/systemd/system/zk.service.d/slow.conf', '[Service]\nRestartSec=1h\n')
+    await host.must(`zkops znode create /app kept --execute
+      systemctl daemon-reload; systemctl kill --signal=KILL zk; : >${DATA}/version-2/log.ffff
+      until systemctl show -p SubState zk | grep -q auto-restart; do sleep 0.2; done`)
+
+    const repair = `zkops data repair ${DATA} --execute`
+    const refusal = await outputOf(host, repair)
+    expect(refusal).toMatch(/zk\.service is about to start a server.*refused\.running-server/s)
+    await host.must(`test -e ${DATA}/version-2/log.ffff`)
+    await host.must(`${/Run "(.*)"/.exec(refusal)![1]} && ${repair} && test ! -e ${DATA}/version-2/log.ffff`)
+  })
+
   test.runIf(FULL)('a volume that is not mounted is mounted, and a new disk is resynced', LIMIT, async () => {
     await using ensemble = await deploy(3)
     const { operator } = ensemble
