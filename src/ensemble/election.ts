@@ -27,6 +27,8 @@ export interface ElectionMember {
   readonly state: 'running' | 'silent' | 'stopped'
   /** A string says why the data is unknown. */
   readonly data: StoredData | string
+  /** Its files could not be read. Otherwise unknown data was read, but is missing or from another history. */
+  readonly isUnreadable?: boolean | undefined
 }
 
 export interface Election {
@@ -56,7 +58,16 @@ export function electionOf(
   members: readonly Omit<ElectionMember, 'votes'>[],
 ): Election {
   const sorted = members.toSorted((a, b) => a.id - b.id)
-  return { members: sorted.map(({ id, data, state }) => ({ id, data, state, votes: voters.includes(id) })), isQuorum }
+  return {
+    members: sorted.map(({ id, data, state, isUnreadable }) => ({
+      id,
+      data,
+      state,
+      isUnreadable,
+      votes: voters.includes(id),
+    })),
+    isQuorum,
+  }
 }
 
 /** A member whose files were read. */

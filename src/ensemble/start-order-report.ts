@@ -34,7 +34,7 @@ export function startOrderRefusal(
     const { doubtful, unread } = verdict
     const sign =
       doubtful === undefined
-        ? 'this start would complete a quorum'
+        ? 'this start would complete a quorum, which may be from older images'
         : `server ${doubtful.id} may lack writes that it has acknowledged, because ${doubtful.data.lossSign}`
     const reasons = unread.map(({ id, data }) => `server ${id} was not checked for later data: ${data}`).join('; ')
     const advice =

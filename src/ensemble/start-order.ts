@@ -24,7 +24,7 @@ export type StartVerdict =
   | { readonly answer: 'yes' }
   | {
       readonly answer: 'unknown'
-      /** Undefined if no member shows a sign of a loss, but the unread ones were not even asked. */
+      /** Undefined if no member shows a sign of a loss. */
       readonly doubtful: ReadMember | undefined
       readonly unread: readonly ElectionMember[]
     }
@@ -38,11 +38,8 @@ export type StartVerdict =
       readonly reachedZxid: bigint
     }
 
-/**
- * Judges the start of the member `id`. In `election`, that member is already running. `unaskedIds` are the members whose
- * hosts another target would reach. Unlike a dead host, they are no reason to start without a comparison.
- */
-export function judgeStart(election: Election, id: number, unaskedIds: readonly number[] = []): StartVerdict {
+/** Judges the start of the member `id`. In `election`, that member is already running. */
+export function judgeStart(election: Election, id: number): StartVerdict {
   const { members } = election
   const runningVoters = members.filter(({ votes, state }) => votes && state === 'running').filter(isRead)
   const holder = latestDataHolder(election)
@@ -57,10 +54,14 @@ export function judgeStart(election: Election, id: number, unaskedIds: readonly 
   const reachedZxid = winnerOf(runningVoters)?.data.loadedZxid ?? 0n
   if (reachedZxid < holder.data.lastZxid) return { answer: 'no', reason: whyNotLeader(holder), holder, reachedZxid }
   const verdict = judgeLostWrites(election, runningVoters, holder)
-  const unread = members.filter(
-    (member) => member.votes && member.state !== 'running' && unaskedIds.includes(member.id),
+  const isNewEnsemble = members.every((member) =>
+    isRead(member) ? member.data.lastZxid === 0n : member.state !== 'running',
   )
-  return verdict.answer === 'yes' && unread.length > 0 ? { answer: 'unknown', doubtful: undefined, unread } : verdict
+  if (verdict.answer !== 'yes' || isNewEnsemble) return verdict
+
+  // An older image shows no sign of its loss, so only the files of every other voter can rule one out.
+  const unread = members.filter(({ votes, state, isUnreadable }) => votes && state !== 'running' && isUnreadable)
+  return unread.length === 0 ? verdict : { answer: 'unknown', doubtful: undefined, unread }
 }
 
 /**

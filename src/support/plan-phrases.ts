@@ -64,6 +64,9 @@ export const NOTHING_TO_UNDO = 'nothing to undo'
 /** The name of the check that reports the state in which a roll has stopped. */
 export const QUORUM_CHECK = 'the ensemble has a quorum'
 
+/** The name of the check that reports an export which the user has not asked for. It is always printed. */
+export const EXPORT_CHECK = 'the writes are exported'
+
 /**
  * Starts the detail of a check that follows from three earlier ones: every member has the new configuration (POST1), a
  * write is replicated (POST2), and all voters are synced with one leader (POST3).

@@ -67,3 +67,10 @@ export function isWithin(path: string, root: string): boolean {
 export function childPath(parent: string, name: string): string {
   return parent === '/' ? `/${name}` : `${parent}/${name}`
 }
+
+/** The deepest path that is or contains each of `paths`, which must not be empty. */
+export function commonAncestor(paths: readonly string[]): string {
+  let ancestor = paths[0]!
+  for (const path of paths) while (!isWithin(path, ancestor)) ancestor = parentPath(ancestor)
+  return ancestor
+}

@@ -8,13 +8,14 @@ import { electionNotes, leaderCheck, lossOf, startOrderRefusal } from '../../src
 const EPOCH = 1n << 32n
 
 function member(state, counter, { votes = true, ...data } = {}) {
-  if (counter === undefined) return { state, votes, data: 'exec failed' }
+  if (counter === undefined) return { state, votes, data: 'exec failed', isUnreadable: true }
   const zxid = EPOCH + BigInt(counter)
   return { state, votes, data: { loadedZxid: zxid, lastZxid: zxid, currentEpoch: 1n, acceptedEpoch: 1n, ...data } }
 }
 
 const up = (counter, more) => member('running', counter, more)
 const down = (counter, more) => member('stopped', counter, more)
+const EMPTY = { loadedZxid: 0n, lastZxid: 0n, currentEpoch: null }
 const CUT = { lossSign: 'its log.100000001 is empty' }
 
 function electionOf(members) {
@@ -36,7 +37,12 @@ test.each([
   ['is an observer', [up(5, { votes: false }), up(5), up(5), down(9)], 'yes'],
   ['could elect a leader without a member that is cut off', [up(5, CUT), up(5), up(9)], 'cut-off 3'],
   ['is behind an isolated leader', [up(5), up(5), up(9)], 'yes'],
-  ['cannot be compared with one member', [up(5), up(5), down()], 'yes'],
+  ['may be an older image, and cannot read a stopped voter', [up(5), up(5), down()], 'unknown'],
+  ['cannot read a stopped voter, but completes no quorum', [up(5), down(5), down()], 'yes'],
+  ['cannot read an observer', [up(5), up(5), down(5), down(undefined, { votes: false })], 'yes'],
+  ['has read a voter that has no data to compare', [up(5), up(5), { ...down(), isUnreadable: false }], 'yes'],
+  ['starts a new ensemble without its last member', [up(0, EMPTY), up(0, EMPTY), down()], 'yes'],
+  ['is empty, and can read no other member', [up(0, EMPTY), up(), down()], 'unknown'],
   ['has lost writes, and cannot be compared with one member', [up(5, CUT), up(7), down()], 'unknown'],
   ['joins a member that has lost writes, and cannot be compared', [up(7), up(5, CUT), down()], 'unknown'],
   ['has lost writes, and cannot read a member that votes too', [up(5, CUT), up(), down(5)], 'yes'],
@@ -54,7 +60,7 @@ test('the refusal ends with the command that starts the member with the latest d
 })
 
 test('a quorum is not completed while another target would reach a stopped voter', () => {
-  const verdictOf = (members) => judgeStart(electionOf(members), 1, [2, 3])
+  const verdictOf = (members) => judgeStart(electionOf(members), 1)
   expect(verdictOf([up(5), down(), down()]).answer).toBe('yes')
   expect(verdictOf([up(5), up(), up()]).answer).toBe('yes')
   const wider = 'zkops data repair --connect ssh://zk1 --sudo --member 1'
@@ -141,6 +147,16 @@ test('hiding a stopped member never allows the start of one that has lost writes
     fc.property(ensembles, (stored) => {
       const others = stored.map(({ counter, isCut }) => (isCut ? up(counter) : down(counter)))
       return judgeStart(electionOf([up(1, CUT), ...others, down()]), 1).answer !== 'yes'
+    }),
+    { seed: 1 },
+  )
+})
+
+test('hiding a stopped voter never allows a quorum of older images', async () => {
+  await fc.assert(
+    fc.property(ensembles, (stored) => {
+      const running = stored.map(({ counter }) => up(counter))
+      return judgeStart(electionOf([...running, down()]), 1).answer === 'unknown'
     }),
     { seed: 1 },
   )

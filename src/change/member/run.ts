@@ -52,6 +52,8 @@ export class MemberRun<R extends Rehearsal> {
 
   private changeStep(step: MemberStep, n: number): ChangeStep {
     switch (step.kind) {
+      case 'export':
+        return { gate: async () => ({ n, detail: 'export the writes', run: async () => void (await step.write()) }) }
       case 'stop':
         return { gate: () => this.prepareStop(n, step.command) }
       case 'put':

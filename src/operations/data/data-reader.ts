@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { asLazy } from '../../config/inventory/target.ts'
+import { emptyDirectoryOf } from '../../datadir/access/empty-start.ts'
 import type { ElectionMember, StoredData } from '../../ensemble/election.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
@@ -16,7 +17,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { storedDataOf } from './stored-data.ts'
 
-export interface MemberReading extends Pick<ElectionMember, 'id' | 'data'> {
+export interface MemberReading extends Pick<ElectionMember, 'id' | 'data' | 'isUnreadable'> {
   readonly hasProcess: boolean
 }
 
@@ -36,9 +37,7 @@ export function dataReader(live: FoundTarget, { signal, progress }: TaskContext)
     const [location] = await openMembers({ target: asLazy(live), ids: [id] }, { ...options, isChange: true })
     return location!
   }
-  const readData = async (id: number, location: MemberLocation): Promise<StoredData | string> => {
-    const problem = whyNotComparable(id, location)
-    if (problem !== undefined) return problem
+  const readData = async (id: number, location: MemberLocation): Promise<StoredData> => {
     const files = location.remote.listing.files.map(({ path, bytes, modifiedMs }) => [path, bytes, modifiedMs])
     const key = JSON.stringify([id, files])
     if (!dataByListing.has(key)) {
@@ -60,15 +59,22 @@ export function dataReader(live: FoundTarget, { signal, progress }: TaskContext)
       const id = ids[i]!
       if (isFailureReason(location)) {
         failures.set(id, location)
-        readings.push({ id, hasProcess: false, data: location })
+        readings.push({ id, hasProcess: false, data: location, isUnreadable: true })
         continue
       }
-      const data = await readData(id, location).catch(reasonOf)
-      readings.push({ id, hasProcess: location.remote.survey.process !== undefined, data })
+      const problem = whyNotComparable(id, location)
+      const data = problem ?? (await readData(id, location).catch(reasonOf))
+      const isUnreadable = problem === undefined ? isFailureReason(data) : hidesData(location)
+      readings.push({ id, hasProcess: location.remote.survey.process !== undefined, data, isUnreadable })
       await location.remote.remove()
     }
     return readings
   }
+}
+
+/** Whether the member may have data outside the directories that were listed. */
+function hidesData({ layout, remote: { survey } }: MemberLocation): boolean {
+  return layout.unknowns.length > 0 || emptyDirectoryOf([survey.dataDir, survey.dataLogDir])?.unmounted !== undefined
 }
 
 /**

@@ -13,6 +13,7 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { leaderCheck, OLDER_DATA } from '../../ensemble/start-order-report.ts'
 import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { rethrowIfFatal } from '../../support/errors.ts'
+import { EXPORT_CHECK } from '../../support/plan-phrases.ts'
 import { openCopy } from './copy.ts'
 import { leftStoppedCheck, SERVES, stoppedChecks } from './course.ts'
 import { replanRefusal } from './course-refusals.ts'
@@ -20,6 +21,7 @@ import type { MemberDraft } from './draft.ts'
 import { memberSteps } from './plan.ts'
 import { memberStopRefusal } from './refusals.ts'
 import { type RehearsedJob, rehearse } from './rehearse.ts'
+import type { WritesExport } from './save-writes.ts'
 import { electionOutlook, joinOutlook, needsElection, observeElection } from './start.ts'
 import { verifyMember } from './verify.ts'
 
@@ -31,21 +33,23 @@ export class MemberExecution {
   /** The election in which the member will vote, as last observed. Undefined if there is a leader. */
   election: Election | undefined
   private readonly draft: MemberDraft
+  private readonly savedWrites: WritesExport | undefined
   /** The result of the job's `beforePut`. */
   private savedTree: string | undefined
   /** Set once the server runs on the new files. */
   private started: { readonly rehearsed: RehearsedJob; readonly baseline: Baseline } | undefined
 
-  constructor(draft: MemberDraft, election: Election | undefined) {
+  constructor(draft: MemberDraft, election: Election | undefined, saved: WritesExport | undefined) {
     const { env, situation, course } = draft
     const { member, service } = situation
     this.draft = draft
     this.election = election
+    this.savedWrites = saved
     this.work = {
       ...env,
       service,
       rehearsal: situation,
-      steps: memberSteps(member, situation, course),
+      steps: memberSteps(member, situation, course, saved),
       bootMs: env.waitMs,
       outage: false,
       stopRefusal: (view) => memberStopRefusal(view, situation, env),
@@ -57,11 +61,18 @@ export class MemberExecution {
 
   async apply(plan: Plan): Promise<Applied> {
     const { request } = this.draft
-    const applied = await applyToMember({ ...this.work, plan })
+    const result = await applyToMember({ ...this.work, plan })
+    const applied = { ...result, verified: [...result.verified, ...this.exportChecks(result)] }
     // A server that has started has written to its files, so the change can no longer be undone.
     if (applied.journal === null || this.started !== undefined) return { ...applied, undo: null }
     const holdFlag = request.hold ? ' --hold' : ''
     return { ...applied, undo: `zkops data undo ${basename(applied.journal)} --member ${request.id}${holdFlag}` }
+  }
+
+  /** The export is the first step, so a change that stops later reports it too. */
+  private exportChecks({ stepsDone }: Applied): readonly Check[] {
+    if (this.savedWrites === undefined || stepsDone === 0) return []
+    return [{ check: EXPORT_CHECK, ok: true, detail: this.savedWrites.advice }]
   }
 
   /** Verifies the member after its change, once the starts of others have completed the quorum. */
@@ -90,10 +101,10 @@ export class MemberExecution {
 
     // The plan expected an election, so the member has not been compared with this leader.
     this.election = undefined
-    const { refused, loss } = await joinOutlook(view, rehearsed, env)
+    const { refused, loss, saved } = await joinOutlook(view, rehearsed, env)
     if (refused !== null) return refused
-    if (loss === undefined) return null
-    const why = `a quorum has formed after the plan was made, so the start may lose ${loss}`
+    if (saved === undefined) return null
+    const why = `a quorum has formed after the plan was made, so the start may lose ${loss ?? 'writes'}. Run the command again`
     return refusal('changed', why)
   }
 

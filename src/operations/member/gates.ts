@@ -23,7 +23,7 @@ import { joinOutlook, NO_START, needsElection, observeElection, type StartOutloo
 export interface Gates {
   readonly refused: Refusal | null
   /** What the JVM flags, the hold of a pod and the joining of the ensemble add to the plan. */
-  readonly outlooks: readonly Pick<StartOutlook, 'loss' | 'notes'>[]
+  readonly outlooks: readonly Pick<StartOutlook, 'loss' | 'notes' | 'saved'>[]
 }
 
 /**

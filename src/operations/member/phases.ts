@@ -44,8 +44,9 @@ export async function prepareMember(job: MemberJob, request: MemberRequest): Pro
   const gates = await checkGates(draft)
   const election = await upcomingElection(draft, gates)
 
+  const saved = gates.outlooks.find((outlook) => outlook.saved !== undefined)?.saved
   const notes = env.member.ready ? [] : await interruptedJobNotes(env.found.target)
-  return { draft, gates, notes, execution: new MemberExecution(draft, election) }
+  return { draft, gates, notes, execution: new MemberExecution(draft, election, saved) }
 }
 
 /** Throws like `prepareMember`. */

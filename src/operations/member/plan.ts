@@ -16,11 +16,21 @@ export function onMember<T>(value: T, root: string): T {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, onMember(item, root)])) as T
 }
 
-export function memberSteps({ name, address }: RollMember, rehearsed: RehearsedJob, course: Course): MemberStep[] {
+export function memberSteps(
+  { name, address }: RollMember,
+  rehearsed: RehearsedJob,
+  course: Course,
+  saved: StartOutlook['saved'],
+): MemberStep[] {
   const { root, directories, markers } = rehearsed.edits
   const { stop, start, verifies } = course
   const server = `${name} (${address.host})`
   const steps: MemberStep[] = []
+  // The export comes first, because a supervisor may start the server as soon as its files allow that.
+  if (saved !== undefined) {
+    const shown = [reversibleStep('export', `the writes of ${name}`, `that the leader may lack, to ${saved.file}`)]
+    steps.push({ kind: 'export', write: saved.write, shown })
+  }
   if (stop !== undefined) {
     steps.push({ kind: 'stop', command: stop, shown: [reversibleStep('stop', server, `runs: ${stop.text}`)] })
   }
@@ -64,7 +74,7 @@ export function memberPlan(
   member: RollMember,
   rehearsed: RehearsedJob,
   steps: readonly MemberStep[],
-  outlooks: readonly Pick<StartOutlook, 'loss' | 'notes'>[],
+  outlooks: readonly Pick<StartOutlook, 'loss' | 'notes' | 'saved'>[],
 ): Plan {
   const localPlan = onMember(rehearsed.plan, rehearsed.edits.root)
   const plan = makePlan({
@@ -74,5 +84,8 @@ export function memberPlan(
     loses: withRisks(localPlan.loses, [localPlan.loses.uncounted, ...outlooks.map(({ loss }) => loss)]),
     undo: undoText(localPlan, rehearsed.edits),
   })
-  return withNotes(plan, [...(rehearsed.plan.notes ?? []), ...outlooks.flatMap(({ notes }) => notes)])
+  return withNotes(plan, [
+    ...(rehearsed.plan.notes ?? []),
+    ...outlooks.flatMap(({ notes, saved }) => (saved === undefined ? notes : [...notes, saved.advice])),
+  ])
 }

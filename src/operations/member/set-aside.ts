@@ -11,10 +11,10 @@ import { ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { applicationPaths } from '../data/member-tree.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
-import { exportOffline } from '../znode/export.ts'
 import { readCopy } from './copy.ts'
 import { finishingFirst, repair } from './jobs.ts'
 import type { JobChange, MemberJob, MemberRequest, OpenedMember } from './rehearse.ts'
+import { exportMemberTree } from './save-writes.ts'
 
 /** Creates the job that exports a member's tree to a new file in the current directory, and then empties the member. */
 export function setAsideJob(userOptions: Partial<RepairOptions>, request: MemberRequest): MemberJob {
@@ -47,20 +47,12 @@ async function planEmptying(options: RepairOptions, exportFile: string, { id }: 
 
 /** Returns the result for the report: the file, or why none was written. */
 async function exportTree(member: OpenedMember, exportFile: string, request: MemberRequest): Promise<string> {
-  const { id, progress } = request
+  const { id } = request
   const { tree, work } = await readCopy(member, request)
   if (applicationPaths(tree).length === 0) return 'the tree is empty, so no file was written'
   if (!tree.restored?.isIntact) {
     throw new ZkopsError('refused.no-help', `cannot export the tree of server ${id}: its files are damaged`)
   }
-  const { snapshots: location, logs } = member.location
-  const input = { ...work, kind: 'directory', location, logs: [logs], replayed: true } as const
-  await exportOffline(input, `server ${id}`, {
-    path: '/',
-    output: exportFile,
-    write() {},
-    showSecrets: true,
-    progress,
-  })
+  await exportMemberTree(id, member.location, exportFile, work)
   return exportFile
 }

@@ -3,10 +3,9 @@
  * one, ensemble/start-order.ts decides whether the election can discard the data of another member.
  */
 
-import { repairOf } from '../../change/member/gates.ts'
-import { joinRefusal, SET_ASIDE } from '../../change/member/join-gates.ts'
+import { joinRefusal } from '../../change/member/join-gates.ts'
 import { hasQuorumWithout, type RollView } from '../../change/restart/view.ts'
-import { flagsForAllHosts, withoutHostAccess } from '../../ensemble/all-hosts.ts'
+import { flagsForAllHosts } from '../../ensemble/all-hosts.ts'
 import {
   type Election,
   type ElectionMember,
@@ -19,24 +18,30 @@ import {
 } from '../../ensemble/election.ts'
 import { judgeStart } from '../../ensemble/start-order.ts'
 import { electionNotes, lossOf, startOrderRefusal } from '../../ensemble/start-order-report.ts'
+import { epochOf } from '../../formats/zxid.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
 import { minOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import { rethrowIfFatal } from '../../support/errors.ts'
 import { uncheckedNote } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import type { MemberReading } from '../data/data-reader.ts'
+import { applicationPaths, type MemberTree } from '../data/member-tree.ts'
 import { type OwnWrites, writesNotOn } from '../data/repair/live-history.ts'
 import { storedDataOf } from '../data/stored-data.ts'
 import { readCopy } from './copy.ts'
 import { emptyStartRefusal } from './course-refusals.ts'
 import { configuredMembers, type MemberEnv } from './refusals.ts'
 import type { RehearsedJob } from './rehearse.ts'
+import { exportOfTree, exportOfWrites, type WritesExport } from './save-writes.ts'
 
 /** What a start adds to a plan. */
 export interface StartOutlook {
   readonly refused: Refusal | null
   /** The writes that may be lost. */
   readonly loss?: string | undefined
+  /** The export that keeps them. */
+  readonly saved?: WritesExport | undefined
   readonly notes: readonly string[]
 }
 
@@ -82,8 +87,7 @@ export function electionOutlook(election: Election, { isEmpty }: RehearsedJob, e
   }
   const startingMembers = election.members.filter(({ id }) => id === member.id)
   const widerFlags = flagsForAllHosts(found.target)
-  const unaskedIds = widerFlags === undefined ? [] : withoutHostAccess(found.target).map(({ id }) => id)
-  const verdict = judgeStart(withStarted(election, startingMembers), member.id, unaskedIds)
+  const verdict = judgeStart(withStarted(election, startingMembers), member.id)
   const widerCommand = widerFlags && `zkops data repair${widerFlags} --member ${member.id}`
   return {
     refused: startOrderRefusal(verdict, accept, widerCommand),
@@ -92,31 +96,49 @@ export function electionOutlook(election: Election, { isEmpty }: RehearsedJob, e
   }
 }
 
-const NO_WRITES: OwnWrites = { conflicts: [], tail: [] }
+/** What the sync from the leader means for the writes of a member. */
+interface SyncOutlook extends Omit<StartOutlook, 'refused'>, Pick<OwnWrites, 'conflicts'> {}
+
+const KEEPS_ALL: SyncOutlook = { conflicts: [], notes: [] }
 
 export async function joinOutlook(view: RollView, rehearsed: RehearsedJob, env: MemberEnv): Promise<StartOutlook> {
-  const { member, found, keeper } = env
+  const { member, keeper } = env
   const { leader } = view.overview
   const keepsOwnData = !rehearsed.isEmpty && !rehearsed.typed
   const joinsLeader = leader !== null && !member.ready && keeper === undefined
-  const notes: string[] = []
-  let writes = NO_WRITES
-  try {
-    if (joinsLeader && keepsOwnData) {
-      const { tree, work } = await readCopy(rehearsed.copy, env)
-      writes = await writesNotOn(leader, tree, found.target, work)
-    }
-  } catch (error) {
+  const { conflicts, ...outlook } = joinsLeader && keepsOwnData ? await syncOutlook(leader, rehearsed, env) : KEEPS_ALL
+  const list = configuredMembers(member.id, rehearsed.copy.survey)
+  return { ...outlook, refused: joinRefusal(view, { ...env, list, conflicts }) }
+}
+
+async function syncOutlook(leader: ObservedMember, { copy }: RehearsedJob, env: MemberEnv): Promise<SyncOutlook> {
+  const { id, name } = env.member
+  const notCompared = (error: unknown): SyncOutlook => {
     rethrowIfFatal(error)
-    notes.push(uncheckedNote(`whether the leader has the writes of ${member.name}`, (error as Error).message))
+    return {
+      conflicts: [],
+      notes: [uncheckedNote(`whether the leader has the writes of ${name}`, (error as Error).message)],
+    }
+  }
+  const read = await readCopy(copy, env).catch(notCompared)
+  if (!('tree' in read)) return read
+
+  const { tree, work } = read
+  const writes = await writesNotOn(leader, tree, env.found.target, work).catch(notCompared)
+  if (!('tail' in writes)) {
+    const hasNothingToLose = continuesEpochOf(leader, tree) || applicationPaths(tree).length === 0
+    return hasNothingToLose ? writes : { ...writes, saved: exportOfTree(id, tree, work) }
   }
 
-  const membership = configuredMembers(member.id, rehearsed.copy.survey)
-  const refused = joinRefusal(view, { ...env, list: membership, conflicts: writes.conflicts })
-  if (writes.tail.length === 0) return { refused, notes }
-  const znodes = `${plural(writes.tail.length, 'znode')}, such as ${writes.tail[0]}`
-  notes.push(
-    `the last writes of ${member.name} were never acknowledged, unless the other members have lost data. To export them first, run: ${repairOf(member.id)} --remedy ${SET_ASIDE}`,
-  )
-  return { refused, notes, loss: `the writes of ${member.name} that were not found on the leader, in ${znodes}` }
+  const { conflicts, tail } = writes
+  if (tail.length === 0) return { conflicts, notes: [] }
+  const znodes = `${plural(tail.length, 'znode')}, such as ${tail[0]}`
+  const loss = `the writes of ${name} that were not found on the leader, in ${znodes}, until you import them`
+  return { conflicts, notes: [], loss, saved: exportOfWrites(id, tree, tail, work) }
+}
+
+/** The leader of a member's last epoch has proposed all of that member's last writes. */
+function continuesEpochOf({ answer }: ObservedMember, { znodes }: MemberTree): boolean {
+  const zxid = answer?.zxid
+  return zxid != null && epochOf(zxid) === epochOf(znodes.zxid) && zxid >= znodes.zxid
 }

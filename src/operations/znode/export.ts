@@ -64,10 +64,15 @@ export function exportLive(
   return exportFrom({ chroot, source: targetName(target), zxid: null, records, findings, error }, options)
 }
 
-export async function exportOffline(input: DataInput, source: string, options: ExportOptions): Promise<ExportResult> {
+/** `only` limits the export to these znodes and their ancestors. */
+export async function exportOffline(
+  input: DataInput,
+  source: string,
+  options: ExportOptions & { readonly only?: readonly string[] | undefined },
+): Promise<ExportResult> {
   const { chroot = null } = input
   const tree = await openOfflineTree(input)
-  const records = offlineRecords(tree, prefixChroot(chroot, options.path), options.path)
+  const records = offlineRecords(tree, prefixChroot(chroot, options.path), options.path, options.only)
   const error: Source['error'] = (path, why) => tree.error(prefixChroot(chroot, path), why)
   return exportFrom({ chroot, source, zxid: tree.zxid, records, findings: () => tree.findings, error }, options)
 }

@@ -2,6 +2,7 @@
 
 import type { ChangeResult, Check } from '../../support/change.ts'
 import {
+  EXPORT_CHECK,
   nextStepOf,
   QUORUM_CHECK,
   STOP_REMOVED_LABEL,
@@ -74,7 +75,7 @@ export function verifiedText(
 
 /** Whether a check has passed and has nothing more to say. */
 function isOnlyCounted({ check, ok, detail }: Check): boolean {
-  if (ok !== true || check === 'warning') return false
+  if (ok !== true || check === 'warning' || check === EXPORT_CHECK) return false
   // This check gives the quorum after a stopped roll.
   if (check === QUORUM_CHECK) return false
   const asksToStopServer = detail.includes(STOP_REMOVED_LABEL)

@@ -173,7 +173,7 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.start-order': {
     summary: 'A quorum would form without the latest data.',
     cause:
-      'A stopped member has later data than those that would elect the leader, or it cannot be read while one of those shows signs of lost data. It would receive their data, and lose its own.',
+      'A stopped member has later data than those that would elect the leader, or it cannot be read, and so may have. It would receive their data, and lose its own.',
     remedy: 'Start the member that the refusal names first, or pass --accept older-data. See "zkops help repair".',
   },
   'refused.stores': {

@@ -2,7 +2,7 @@ import { type Acl, comparePaths, rebase, SYSTEM_PATH } from '../../change/znodes
 import { counterOf } from '../../change/znodes/sequence.ts'
 import { createSpool } from '../../change/znodes/spool.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
-import { isWithin } from '../../support/znode-path.ts'
+import { isWithin, parentPath } from '../../support/znode-path.ts'
 import type { TreeSource } from '../source.ts'
 import type { ZnodeRecord } from './record.ts'
 
@@ -12,10 +12,28 @@ export function aclAt({ acls }: TreeSource, ref: bigint): readonly Acl[] | undef
   return acls.list(ref)?.map(({ perms, scheme, id }) => ({ perms, scheme: text(scheme), id: text(id) }))
 }
 
-/** The subtree at `root`, with its paths moved to `as`. The stream is empty if the path does not exist. */
-export async function* offlineRecords(tree: TreeSource, root: string, as: string): AsyncGenerator<ZnodeRecord> {
+/** Tests whether a path is one of `paths`, or above one. */
+function leadsTo(paths: readonly string[]): (path: string) => boolean {
+  const selected = new Set(['/'])
+  for (let path of paths) for (; !selected.has(path); path = parentPath(path)) selected.add(path)
+  return (path) => selected.has(path)
+}
+
+/**
+ * The subtree at `root`, with its paths moved to `as`. The stream is empty if the path does not exist. `only` limits it
+ * to these znodes and their ancestors.
+ */
+export async function* offlineRecords(
+  tree: TreeSource,
+  root: string,
+  as: string,
+  only?: readonly string[],
+): AsyncGenerator<ZnodeRecord> {
   const scan = tree.scan(root)
-  const nodes = await scan.select((node) => root !== '/' || !isWithin(scan.path(node), SYSTEM_PATH))
+  const isSelected = only && leadsTo(only)
+  const nodes = await scan.select((node) =>
+    isSelected ? isSelected(scan.path(node)) : root !== '/' || !isWithin(scan.path(node), SYSTEM_PATH),
+  )
   if (nodes === 'missing') return
   // A compressed file can only be read from its start, so the values are copied once, in file order.
   const spool = createSpool()

@@ -1,5 +1,5 @@
 /* Real members are changed with one command, through an `exec` on this machine, while a client writes. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { expectValid } from '../../helpers/assertions/schema.ts'
@@ -150,6 +150,40 @@ describe.each(RELEASES)('three %s members', { timeout: TIMEOUT_MS }, (zookeeper)
       expect(await deployment.mode(id)).toBe('follower')
     }
   })
+})
+
+test('writes that a majority of older images lacks are never dropped silently', { timeout: TIMEOUT_MS }, async () => {
+  await using deployment = await startDeployment()
+  const sh = (line, expected = 0) => run(deployment, line, expected)
+  deployment.writeInventory()
+  await sh('zkops znode create /app/setting old --parents --execute && zkops znode create /app/other same --execute')
+  await sh('mkdir images && for id in 1 2; do cp -a $id/data images/$id; done')
+  await sh(
+    'zkops znode create /app/new/password secret --parents --execute && zkops znode set /app/setting new --execute',
+  )
+  await vi.waitFor(
+    async () => expect(await sh(`zkops znode get /app/setting -c ${deployment.member(3).connect}`)).toContain('new'),
+    60_000,
+  )
+  await deployment.kill(1, 2, 3)
+  await sh('for id in 1 2; do rm -r $id/data && mv images/$id $id/data; done')
+
+  await sh('mv 3/zoo.cfg 3/hidden.cfg')
+  const refusal = await sh('zkops data repair --member 1 --execute', 5)
+  expect(refusal).toMatch(/server 3 was not checked for later data.*--accept older-data/)
+  expect([deployment.starts(1), deployment.starts(2)]).toEqual([1, 1])
+  await sh('zkops data repair --member 1 --accept older-data --execute')
+  await sh('mv 3/hidden.cfg 3/zoo.cfg')
+
+  await sh('zkops data repair --member 3 --dry-run && test ! -e state/zkops/exports')
+  const output = await sh('zkops data repair --member 3 --execute')
+  const [, command, file] = /the writes are exported: .* run: (zkops znode import (\S+).*)/.exec(output)!
+  expect(statSync(file).mode & 0o777).toBe(0o600)
+  expect(readFileSync(file, 'utf8')).not.toContain('/app/other')
+  await sh('zkops znode get /app/new/password', 3)
+  await sh(`${command} --execute`)
+  expect(await sh('zkops znode get /app/new/password --show-secrets')).toContain('secret')
+  expect(await sh('zkops znode get /app/setting')).toContain('new')
 })
 
 test.runIf(FULL)(

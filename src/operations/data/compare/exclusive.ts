@@ -2,7 +2,7 @@
 
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { isWithin, parentPath } from '../../../support/znode-path.ts'
+import { commonAncestor } from '../../../support/znode-path.ts'
 import type { ComparedMember } from '../compare.ts'
 import { compareFinding } from '../findings.ts'
 import type { MemberTree } from '../member-tree.ts'
@@ -58,10 +58,4 @@ export function saveCommands(
     commands.push(`zkops log salvage ${quoted(location.logs)} --output ${name}-logs --execute`)
   }
   return commands
-}
-
-function commonAncestor(paths: readonly string[]): string {
-  let ancestor = paths[0]!
-  for (const path of paths) while (!isWithin(path, ancestor)) ancestor = parentPath(ancestor)
-  return ancestor
 }
