@@ -18,7 +18,6 @@ import {
 } from '../../ensemble/election.ts'
 import { judgeStart } from '../../ensemble/start-order.ts'
 import { electionNotes, lossOf, startOrderRefusal } from '../../ensemble/start-order-report.ts'
-import { epochOf } from '../../formats/zxid.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { minOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
@@ -26,7 +25,7 @@ import { rethrowIfFatal } from '../../support/errors.ts'
 import { uncheckedNote } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import type { MemberReading } from '../data/data-reader.ts'
-import { applicationPaths, type MemberTree } from '../data/member-tree.ts'
+import { applicationPaths } from '../data/member-tree.ts'
 import { type OwnWrites, writesNotOn } from '../data/repair/live-history.ts'
 import { storedDataOf } from '../data/stored-data.ts'
 import { readCopy } from './copy.ts'
@@ -126,7 +125,7 @@ async function syncOutlook(leader: ObservedMember, { copy }: RehearsedJob, env: 
   const { tree, work } = read
   const writes = await writesNotOn(leader, tree, env.found.target, work).catch(notCompared)
   if (!('tail' in writes)) {
-    const hasNothingToLose = continuesEpochOf(leader, tree) || applicationPaths(tree).length === 0
+    const hasNothingToLose = applicationPaths(tree).length === 0
     return hasNothingToLose ? writes : { ...writes, saved: exportOfTree(id, tree, work) }
   }
 
@@ -135,10 +134,4 @@ async function syncOutlook(leader: ObservedMember, { copy }: RehearsedJob, env: 
   const znodes = `${plural(tail.length, 'znode')}, such as ${tail[0]}`
   const loss = `the writes of ${name} that were not found on the leader, in ${znodes}, until you import them`
   return { conflicts, notes: [], loss, saved: exportOfWrites(id, tree, tail, work) }
-}
-
-/** The leader of a member's last epoch has proposed all of that member's last writes. */
-function continuesEpochOf({ answer }: ObservedMember, { znodes }: MemberTree): boolean {
-  const zxid = answer?.zxid
-  return zxid != null && epochOf(zxid) === epochOf(znodes.zxid) && zxid >= znodes.zxid
 }

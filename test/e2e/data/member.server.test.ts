@@ -187,6 +187,23 @@ test('writes that a majority of older images lacks are never dropped silently', 
 })
 
 test.runIf(FULL)(
+  'a member that cannot be compared with the leader is exported whole',
+  { timeout: TIMEOUT_MS },
+  async () => {
+    const properties = { 'enforce.auth.enabled': true, 'enforce.auth.schemes': 'digest' }
+    await using deployment = await startDeployment({ properties })
+    deployment.writeInventory()
+    await run(deployment, 'ZKOPS_PASSWORD=secret zkops znode create /kept --auth-user app --execute && sleep 1', 0)
+    await deployment.kill(1)
+    await deployment.serving(2, 3)
+    const { stdout } = await deployment.shell('zkops data repair --member 1 --execute')
+    const [, file] = /the writes are exported: .* run: zkops znode import (\S+)/.exec(stdout) ?? expect.fail(stdout)
+    expect(readFileSync(file, 'utf8')).toContain('"/kept"')
+    expect(await deployment.mode(1)).toBe('follower')
+  },
+)
+
+test.runIf(FULL)(
   'an only server is stopped only with consent, and never while its tree exists only in memory',
   async () => {
     await using deployment = await startDeployment({ members: 0 })
