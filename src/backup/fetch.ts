@@ -14,7 +14,7 @@ import type { Catalog } from './catalog.ts'
 import { retryWithoutDamaged } from './damage-retry.ts'
 import { type Base, type History, historyOf } from './history.ts'
 import { damagedFindings, unconfirmedFinding, unrestorableFinding } from './history-findings.ts'
-import { resolveRestoreTime } from './interpret-point.ts'
+import { interpretPointInTime } from './interpret-point.ts'
 import { laterDeletion, laterDeletionFindings } from './later-deletion.ts'
 import { endOf, liveTimelines } from './live-timelines.ts'
 import { type EarlyReader, type Materialized, materialize, type Selection } from './materialize.ts'
@@ -53,7 +53,7 @@ export interface FetchedPointInTime extends Materialized {
  * possible. Throws `refused.*` for a point that is not restorable, `input.damaged-object` and `input.identity`.
  */
 export async function fetchPointInTime(catalog: Catalog, request: PointInTimeRequest): Promise<FetchedPointInTime> {
-  const at = resolveRestoreTime(catalog, request.at)
+  const at = await interpretPointInTime(catalog, request)
   const timeline = selectTimeline(catalog, at, request.timeline)
   try {
     return await fetchFromTimeline(catalog, timeline, at, request)

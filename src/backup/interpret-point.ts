@@ -1,17 +1,28 @@
 /* Uses the stored history to decide what an ambiguous zxid or time on the command line means. */
 
-import { disambiguate, type ResolvedPointInTime } from '../datadir/read/disambiguate.ts'
-import { ZkopsError } from '../support/errors.ts'
+import { disambiguate, rivalOf } from '../datadir/read/disambiguate.ts'
+import { isCode } from '../support/errors.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
 import type { Catalog } from './catalog.ts'
+import type { History } from './history.ts'
+import { positionAt } from './time-position.ts'
+
+interface PointRequest {
+  readonly at: PointInTime
+  readonly timeline?: number | undefined
+  readonly signal: AbortSignal
+}
 
 /**
- * Resolves input that has two interpretations, such as a zxid that may be decimal or hexadecimal, by comparing them
- * with the stored history. Throws `usage.ambiguous-id`.
+ * Resolves input that has two readings, such as a zxid that may be decimal or hexadecimal, by comparing them with the
+ * stored history. Throws `usage.ambiguous-*`, and the errors of reading an object.
  */
-export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime): ResolvedPointInTime {
-  if (pointInTime.localMs === undefined && pointInTime.hexReading === undefined) return { pointInTime }
-  const histories = catalog.timelines.map(({ id }) => catalog.history(id))
+export async function interpretPointInTime(catalog: Catalog, request: PointRequest): Promise<PointInTime> {
+  const { at: requested, timeline } = request
+  if (requested.localMs === undefined && requested.hexReading === undefined) return requested
+  const histories = catalog.timelines
+    .filter(({ id }) => timeline === undefined || id === timeline)
+    .map(({ id }) => catalog.history(id))
   const spans = histories
     .filter(({ pieces }) => pieces.length > 0)
     .map(({ pieces }) => {
@@ -19,24 +30,35 @@ export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime)
       const last = pieces.at(-1)!
       return { firstZxid: first.fromZxid, lastZxid: last.toZxid, firstMs: first.log.minMs, lastMs: last.log.maxMs }
     })
-  const interpretation = disambiguate(pointInTime, {
-    spans,
-    exists: (zxid) => histories.some((history) => history.baseOf(zxid) !== undefined),
-  })
+  const exists = (zxid: bigint): boolean => histories.some((history) => history.baseOf(zxid) !== undefined)
+  const pointInTime = disambiguate(requested, { spans, exists }, await differsFromRival(catalog, histories, request))
+
   // A Unix time is in whole seconds, so the second in which the logs begin can precede their first transaction. Such a
   // time selects the point just before that transaction.
-  const { unixMs } = pointInTime
+  const { unixMs } = requested
   const [firstSpan] = spans
-  const isUnixTime = unixMs !== undefined && interpretation.pointInTime.timeMs === unixMs
-  if (isUnixTime && firstSpan !== undefined && unixMs < firstSpan.firstMs) {
-    return { pointInTime: { beforeZxid: firstSpan.firstZxid } }
-  }
-  return interpretation
+  const isUnixTime = unixMs !== undefined && pointInTime.timeMs === unixMs
+  if (isUnixTime && firstSpan !== undefined && unixMs < firstSpan.firstMs) return { beforeZxid: firstSpan.firstZxid }
+  return pointInTime
 }
 
-/** Like `interpretPointInTime`, but for a restore. Also throws `refused.time-zone`. */
-export function resolveRestoreTime(catalog: Catalog, requested: PointInTime): PointInTime {
-  const { pointInTime, refusal } = interpretPointInTime(catalog, requested)
-  if (refusal !== undefined) throw new ZkopsError('refused.time-zone', refusal.why)
-  return pointInTime
+/** Whether the two readings of a time select different points on any timeline. A damaged log may hide a difference. */
+async function differsFromRival(
+  { repository }: Catalog,
+  histories: readonly History[],
+  { at, signal }: PointRequest,
+): Promise<boolean> {
+  const rival = rivalOf(at)
+  if (rival === undefined) return false
+  try {
+    for (const history of histories) {
+      const zxidAt = async (timeMs: number) => (await positionAt(history, timeMs, repository, signal)).zxid
+      const rivalZxid = 'timeMs' in rival ? await zxidAt(rival.timeMs) : rival.zxid
+      if (rivalZxid !== (await zxidAt(at.timeMs!))) return true
+    }
+    return false
+  } catch (error) {
+    if (isCode(error, 'input.damaged-object')) return true
+    throw error
+  }
 }

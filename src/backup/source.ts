@@ -7,10 +7,12 @@ import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
 import type { DataInput } from '../datadir/resolve/input.ts'
+import { earliestMs, latestMs } from '../support/ambiguity.ts'
 import { registerTemporaryName } from '../support/extracted-archives.ts'
 import type { Finding } from '../support/finding.ts'
 import type { PointInTime } from '../support/point-in-time.ts'
 import type { TaskContext } from '../support/progress.ts'
+import type { ParsedTime } from '../support/time.ts'
 import { Catalog } from './catalog.ts'
 import { type FetchedPointInTime, fetchPointInTime } from './fetch.ts'
 import { type FetchedRange, fetchRange } from './fetch-range.ts'
@@ -29,7 +31,7 @@ export interface RepositorySource extends RepositoryOptions {
   readonly path?: string | undefined
 }
 
-export interface FetchedSource extends Pick<DataInput, 'refusal' | 'point'> {
+export interface FetchedSource extends Pick<DataInput, 'point'> {
   /** The temporary data directory. Its latest tree is the requested one. */
   readonly location: string
   readonly juteMaxbuffer: number
@@ -39,7 +41,7 @@ export interface FetchedSource extends Pick<DataInput, 'refusal' | 'point'> {
 export interface TreeRequest {
   readonly at: PointInTime | undefined
   /** Also fetches the transactions that lead to the tree: all of them, or those since this time. */
-  readonly history?: { readonly sinceMs: number | undefined } | undefined
+  readonly history?: { readonly since?: ParsedTime | undefined } | undefined
 }
 
 /** Fetches the logs that overlap a window. The caller still filters the records. Throws as `fetchRange` does. */
@@ -52,7 +54,7 @@ export function fetchLogs(
   const request = { ...context, timeline: source.timeline }
   // The range covers both interpretations of an ambiguous bound, so that the command can detect the ambiguity.
   const zxids = { fromZxid: from?.value, toZxid: to?.hexReading ?? to?.value }
-  const times = { sinceMs: since?.timeMs, untilMs: until?.endOfDayMs ?? until?.timeMs }
+  const times = { sinceMs: since && earliestMs(since), untilMs: until && latestMs(until) }
   return fetchFromRepository(source, context, async (catalog) => {
     const range = await fetchRange(catalog, { ...request, ...zxids, ...times })
     if (range.objects.length > 0) return range
@@ -71,14 +73,13 @@ export function fetchTree(
   context: TaskContext,
 ): Promise<FetchedSource> {
   return fetchFromRepository(source, context, async (catalog) => {
-    const { pointInTime: at, refusal } = interpretPointInTime(catalog, request.at ?? {})
+    const at = await interpretPointInTime(catalog, { ...context, at: request.at ?? {}, timeline: source.timeline })
     const fetchedPoint = await fetchPointInTime(catalog, { ...context, at, timeline: source.timeline })
     const { history } = request
     const files =
-      history === undefined ? fetchedPoint : await withEarlierLogs(catalog, fetchedPoint, history.sinceMs, context)
+      history === undefined ? fetchedPoint : await withEarlierLogs(catalog, fetchedPoint, history.since, context)
     return {
       ...files,
-      refusal,
       point: {
         text: fetchedPoint.text,
         timeMs: at.timeMs,
@@ -91,17 +92,17 @@ export function fetchTree(
 }
 
 /**
- * Extends a fetched point with the logs since `sinceMs`, or with all logs. If that needs more objects, they are fetched
+ * Extends a fetched point with the logs since a time, or with all logs. If that needs more objects, they are fetched
  * into a new directory, and the original one is removed.
  */
 async function withEarlierLogs(
   catalog: Catalog,
   fetchedPoint: FetchedPointInTime,
-  sinceMs: number | undefined,
+  since: ParsedTime | undefined,
   context: TaskContext,
 ): Promise<FetchedRange> {
   const { timeline, history, base, zxid } = fetchedPoint
-  const fromZxid = history.pieces.find(({ log }) => sinceMs === undefined || log.maxMs >= sinceMs)?.fromZxid
+  const fromZxid = history.pieces.find(({ log }) => since === undefined || log.maxMs >= earliestMs(since))?.fromZxid
   if (fromZxid === undefined || fromZxid > base.afterZxid) return fetchedPoint
   const range = await fetchRange(catalog, { ...context, timeline, fromZxid, toZxid: zxid, snapshot: true })
   // The earlier logs may have gaps, so the point's own snapshot is moved over to keep the requested tree loadable.
@@ -133,11 +134,11 @@ function unreadTimelineFindings(catalog: Catalog, timeline: number): Finding[] {
 async function fetchFromRepository(
   source: RepositorySource,
   context: TaskContext,
-  fetch: (catalog: Catalog) => Promise<FetchedRange & Pick<DataInput, 'refusal' | 'point'>>,
+  fetch: (catalog: Catalog) => Promise<FetchedRange & Pick<DataInput, 'point'>>,
 ): Promise<FetchedSource> {
   const pendingSource = withRepository(backupSettings(source), context, async (repository) => {
     const catalog = await new Catalog(repository).refresh()
-    const { directory, timeline, juteMaxbuffer, findings: fetchFindings, refusal, point } = await fetch(catalog)
+    const { directory, timeline, juteMaxbuffer, findings: fetchFindings, point } = await fetch(catalog)
     const findings =
       source.timeline === undefined ? [...fetchFindings, ...unreadTimelineFindings(catalog, timeline)] : fetchFindings
     registerTemporaryName(directory, `${repository.store.location}@timeline-${timeline}`)
@@ -145,7 +146,6 @@ async function fetchFromRepository(
       location: directory,
       juteMaxbuffer: Math.max(juteMaxbuffer, source.juteMaxbuffer),
       findings,
-      refusal,
       point,
     }
   })

@@ -12,15 +12,15 @@ import { type MemberCopy, onMemberCopies } from '../support/member-copies.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { noProgress, type Progress, type TaskContext } from '../support/progress.ts'
 import { setCommandSignal, shutDown } from '../support/shutdown.ts'
-import type { ParsedTime } from '../support/time.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
-import { onWarning, warn } from '../support/warn.ts'
+import { onWarning } from '../support/warn.ts'
 import type { InputNeed } from '../target/default-input.ts'
 import { type Reaches, Resolver } from '../target/resolver.ts'
 import { permissionHint } from './advice/access.ts'
 import { completeResult, completeText } from './advice/complete.ts'
 import { type Invocation, programWords, selectorOfRejected } from './advice/invocation.ts'
 import { otherHostsText, otherMembersText } from './advice/other-members.ts'
+import { readingsText } from './advice/readings.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
 import { type SelectingFlags, withDefaultInput } from './default-input.ts'
 import { describeError } from './error-text.ts'
@@ -193,7 +193,6 @@ export abstract class ZkopsCommand extends Command {
     const { 'log-level': logLevel = 'info', verbose = false, format = '' } = output.flags as OutputFlags
     this.globals = { ...this.globals, verbose, logLevel }
     this.isTextOutput = !this.jsonEnabled() && ['', 'text'].includes(format)
-    warnAssumedUtc(output.flags)
     this.targets.begin(output.flags as SelectingFlags, (target) =>
       this.recordTarget(target, output.flags as OutputFlags),
     )
@@ -394,6 +393,7 @@ export abstract class ZkopsCommand extends Command {
       usage,
       hasTarget: this.chosenTarget !== undefined,
       advice: (text, userText) => completeText(text, { ...this.invocation, userText }),
+      repeat: (readings) => readingsText(readings, this.invocation),
     })
     process.exitCode = exitCode
     // The error has to reach stderr even if stdout is closed.
@@ -438,19 +438,6 @@ export abstract class StreamCommand extends ZkopsCommand {
     if (!optionWords.includes('--json')) return
     const name = this.id?.replaceAll(':', ' ')
     throw new ZkopsError('usage.stream', `${name} writes a stream, so it takes no --json: use ${this.jsonAlternative}`)
-  }
-}
-
-/** Warns about each flag whose time was read as UTC although this machine uses another zone. */
-function warnAssumedUtc(flags: Readonly<Record<string, unknown>>): void {
-  for (const [name, value] of Object.entries(flags)) {
-    const { timeMs, localMs } = (value ?? {}) as Partial<ParsedTime>
-    if (timeMs === undefined || localMs === undefined) continue
-    const utc = new Date(timeMs).toISOString()
-    const local = new Date(localMs).toISOString()
-    warn(
-      `--${name} has no time zone and was read as UTC (${utc}). Pass --time-zone local for this machine's zone (${local}), or --time-zone UTC to confirm.`,
-    )
   }
 }
 

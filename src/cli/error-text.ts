@@ -40,7 +40,7 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
   const message = advice(redactedError.message, [...fileNames, ...argv])
   const bareHint =
     code === 'usage' || code === 'input.missing' ? usageHint(error, redactedError, context) : redactedError.hint
-  const hint = bareHint && advice(bareHint, fileNames)
+  const hint = error.readings === undefined ? bareHint && advice(bareHint, fileNames) : context.repeat?.(error.readings)
   return {
     exitCode,
     json: { error: { code, message, hint, file, offset } },

@@ -1,6 +1,6 @@
 /* Chooses the hint for a wrong command line: --connect, the order of the arguments, or an example. */
 
-import type { ZkopsError } from '../support/errors.ts'
+import type { Reading, ZkopsError } from '../support/errors.ts'
 import { connectHint, type Usage } from './first-guess.ts'
 import { exampleOf, memberHint } from './missing-input.ts'
 import { type RedactedError, redactSecretArguments } from './redact-error.ts'
@@ -13,6 +13,8 @@ export interface ErrorContext extends Partial<Invocation> {
   readonly hasTarget?: boolean
   /** Completes the advice in a text, which may repeat `userText`. */
   readonly advice?: (text: string, userText: readonly string[]) => string
+  /** The command line for each reading of an ambiguous value. */
+  readonly repeat?: (readings: readonly Reading[]) => string
 }
 
 /** Derives the hint from the redacted message, so that the hint cannot reveal a hidden argument. */

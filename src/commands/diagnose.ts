@@ -89,7 +89,7 @@ export default class Diagnose extends ZkopsCommand {
       bundle = await collectBundle({
         live: await liveTarget(),
         withAddedMembers: () => liveTarget('hosts'),
-        sinceMs: flags.since?.timeMs,
+        since: flags.since,
         save: flags.save,
         ...this.context,
       })

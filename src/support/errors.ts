@@ -37,6 +37,15 @@ export type ErrorCode =
 /** The names of the codes of one kind: `locked` for `refused.locked`. */
 export type CodeName<Kind extends ErrorKind, Code = ErrorCode> = Code extends `${Kind}.${infer Name}` ? Name : never
 
+/** One meaning of an ambiguous value, and the change to the command line that selects it. */
+export interface Reading {
+  /** A noun phrase. */
+  readonly meaning: string
+  readonly flags?: readonly string[]
+  /** The unambiguous form of each typed number. */
+  readonly spellings?: Readonly<Record<string, string>>
+}
+
 export interface ErrorDetails {
   /** One sentence that says what to do next. */
   readonly hint?: string | undefined
@@ -51,6 +60,8 @@ export interface ErrorDetails {
   readonly missing?: 'files' | 'argument' | undefined
   /** The hint is an example, so the CLI adds no other. */
   readonly hasExample?: boolean | undefined
+  /** In place of a hint, the CLI prints the command for each. */
+  readonly readings?: readonly Reading[] | undefined
 }
 
 /**
@@ -65,6 +76,7 @@ export class ZkopsError extends Error {
   readonly neededLimit: number | undefined
   readonly missing: ErrorDetails['missing']
   readonly hasExample: boolean | undefined
+  readonly readings: ErrorDetails['readings']
 
   /** `message`: one sentence that names the file, offset, server or key. */
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
@@ -76,6 +88,7 @@ export class ZkopsError extends Error {
     this.neededLimit = details.neededLimit
     this.missing = details.missing
     this.hasExample = details.hasExample
+    this.readings = details.readings
   }
 
   override get name(): string {

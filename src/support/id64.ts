@@ -2,7 +2,6 @@
 
 import { hex64 } from './bigint.ts'
 import { ZkopsError } from './errors.ts'
-import { warn } from './warn.ts'
 
 const MAX_UINT64 = (1n << 64n) - 1n
 const MIN_INT64 = -(1n << 63n)
@@ -41,24 +40,23 @@ export function hexHint(text: string): string | undefined {
   return digits === undefined ? undefined : `Write it as 0x${digits} if it is hexadecimal.`
 }
 
-/**
- * Checks the decimal interpretation against the data. `exists` looks up an unsigned id. Throws `usage.ambiguous-id` if
- * only the hexadecimal interpretation exists, and warns if both or neither exist.
- */
-export function checkAmbiguousId({ value, hexReading }: ParsedId, kind: IdKind, exists: (id: bigint) => boolean): void {
-  if (hexReading === undefined) return
-  const hasDecimal = exists(value)
-  const hasHex = exists(hexReading)
-  if (hasDecimal && !hasHex) return
-  const decimal = hex64(value)
-  const hex = hex64(hexReading)
-  if (hasHex && !hasDecimal) {
-    const message = `ambiguous ${kind} "${value}": the decimal value (${decimal}) is not in the data, but ${hex} is`
-    throw new ZkopsError('usage.ambiguous-id', message, {
-      hint: `Pass ${hex} if the digits are hexadecimal, or ${decimal} if they are decimal.`,
-    })
-  }
-  warn(`${kind} ${value} was read as decimal (${decimal}). Pass ${hex} if the digits are hexadecimal.`)
+/** Throws `usage.ambiguous-id` if the digits, read as hexadecimal, are a session in the data. `exists` takes an unsigned id. */
+export function checkSessionId(id: ParsedId, exists: (id: bigint) => boolean): void {
+  if (id.hexReading !== undefined && exists(id.hexReading)) throw ambiguousIds([id], 'session id')
+}
+
+/** The ids of one command line are taken to have the same base, so that one more run settles them all. */
+export function ambiguousIds(ids: readonly ParsedId[], kind: IdKind): ZkopsError {
+  const bareIds = ids.filter(({ hexReading }) => hexReading !== undefined)
+  const spellings = (field: keyof ParsedId): Record<string, string> =>
+    Object.fromEntries(bareIds.map((id) => [`${id.value}`, hex64(id[field]!)]))
+  const digits = bareIds.map(({ value }) => `"${value}"`).join(' and ')
+  return new ZkopsError('usage.ambiguous-id', `ambiguous ${kind} ${digits}: the digits may be hexadecimal or decimal`, {
+    readings: [
+      { meaning: 'hexadecimal', spellings: spellings('hexReading') },
+      { meaning: 'decimal', spellings: spellings('value') },
+    ],
+  })
 }
 
 /** Parses `4` or `server.4`. Throws `usage`. */

@@ -2,6 +2,7 @@
 
 import { aclPattern, byReference } from '../formats/snapshot/filter.ts'
 import { type NodeKind, nodeKind } from '../formats/snapshot/node.ts'
+import { ambiguousTime } from '../support/ambiguity.ts'
 import { pathGlob } from '../support/path-glob.ts'
 import type { Scan, TreeSource } from './source.ts'
 
@@ -19,6 +20,8 @@ export interface FindCriteria {
   /** Compared with the mtime. */
   readonly olderThan?: Date | undefined
   readonly newerThan?: Date | undefined
+  /** These bounds in this machine's zone, if one of them has no zone and was read as UTC. */
+  readonly localTimes?: { readonly olderMs: number | undefined; readonly newerMs: number | undefined } | undefined
   /** A regular expression that must match part of the value, decoded as UTF-8. */
   readonly data?: string | undefined
   /** Applies only to `data`. */
@@ -26,7 +29,7 @@ export interface FindCriteria {
   readonly limit?: number | undefined
 }
 
-/** Tests every criterion except `data`. */
+/** Tests every criterion except `data`. The test throws `usage.ambiguous-time` if the zone of a time decides it. */
 export function cheapTest<Handle>(
   source: Pick<TreeSource, 'acls'>,
   scan: Pick<Scan<Handle>, 'owner' | 'dataBytes' | 'aclRef' | 'mtime' | 'path'>,
@@ -39,8 +42,7 @@ export function cheapTest<Handle>(
   const matchesAcl = criteria.acl === undefined ? undefined : byReference(aclPattern(criteria.acl))
   const hasTimeFilter = olderThan !== undefined || newerThan !== undefined
   const hasSizeFilter = minBytes !== undefined || maxBytes !== undefined
-  const minMtime = newerThan?.getTime()
-  const maxMtime = olderThan?.getTime()
+  const matchesTime = timeTest(criteria)
 
   function matchesOwner(node: Handle): boolean {
     if (wantedOwner !== undefined && scan.owner(node) !== wantedOwner) return false
@@ -51,8 +53,23 @@ export function cheapTest<Handle>(
     if (!matchesOwner(node)) return false
     if (hasSizeFilter && isOutside(scan.dataBytes(node), minBytes, maxBytes)) return false
     if (matchesAcl !== undefined && !matchesAcl(source.acls, scan.aclRef(node))) return false
-    if (hasTimeFilter && isOutside(Number(scan.mtime(node)), minMtime, maxMtime)) return false
-    return glob === undefined || glob(scan.path(node))
+    if (glob !== undefined && !glob(scan.path(node))) return false
+    return !hasTimeFilter || matchesTime(Number(scan.mtime(node)))
+  }
+}
+
+function timeTest({ olderThan, newerThan, localTimes }: FindCriteria): (mtime: number) => boolean {
+  const minMs = newerThan?.getTime()
+  const maxMs = olderThan?.getTime()
+  if (localTimes === undefined) return (mtime) => !isOutside(mtime, minMs, maxMs)
+
+  const { newerMs, olderMs } = localTimes
+  const time = newerMs === undefined ? { timeMs: maxMs!, localMs: olderMs! } : { timeMs: minMs!, localMs: newerMs }
+  return (mtime) => {
+    const isExcluded = isOutside(mtime, minMs, maxMs)
+    const isExcludedLocally = isOutside(mtime, newerMs ?? minMs, olderMs ?? maxMs)
+    if (isExcluded !== isExcludedLocally) throw ambiguousTime(time, 'its readings select different znodes')
+    return !isExcluded
   }
 }
 

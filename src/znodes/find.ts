@@ -4,7 +4,7 @@
  */
 
 import { NODE_KINDS, type NodeKind } from '../formats/snapshot/node.ts'
-import { checkAmbiguousId } from '../support/id64.ts'
+import { checkSessionId } from '../support/id64.ts'
 import { pipelined } from '../support/pipelined.ts'
 import { plural } from '../support/plural.ts'
 import { warn } from '../support/warn.ts'
@@ -57,8 +57,8 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
 async function* candidates(source: TreeSource, scan: Scan, criteria: FindCriteria) {
   const { below, owner, ownerHexReading: hexReading } = criteria
   const test = cheapTest(source, scan, criteria)
-  // An ambiguous owner can be checked only against the whole subtree.
-  if (scan.sorted !== undefined && hexReading === undefined) {
+  // An ambiguous owner or time is checked against the whole subtree, before anything is printed.
+  if (scan.sorted !== undefined && hexReading === undefined && criteria.localTimes === undefined) {
     // The scan of an existing subtree yields at least one batch, even if nothing matches.
     let exists = false
     for await (const nodes of scan.sorted(test)) {
@@ -70,7 +70,7 @@ async function* candidates(source: TreeSource, scan: Scan, criteria: FindCriteri
   }
   const nodes = requireFound(source, below, await scan.select(test))
   if (owner !== undefined) {
-    checkAmbiguousId({ value: owner, hexReading }, 'session id', (id) => scan.hasOwner(BigInt.asIntN(64, id)))
+    checkSessionId({ value: owner, hexReading }, (id) => scan.hasOwner(BigInt.asIntN(64, id)))
   }
   yield { nodes, sorted: false }
 }

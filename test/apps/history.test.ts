@@ -90,7 +90,7 @@ test('--limit keeps the newest events and --since skips older ones', async () =>
     omitted: 6,
     locks: [{ acquired: 3 }],
   })
-  const { history } = await read('locks', directory, '/', { limit: 100, sinceMs: START_MS + 8000 })
+  const { history } = await read('locks', directory, '/', { limit: 100, since: { timeMs: START_MS + 8000 } })
   expect(history.events.map(({ zxid }) => zxid)).toEqual([8n, 8n, 9n])
 })
 

@@ -183,7 +183,9 @@ describe('--at means the same on files and on their backup', () => {
     const summary = ({ exitCode, stdout, stderr }: CliResult): unknown => {
       const { zxid, error, refused, plan } = JSON.parse(stdout)
       const warnings = stderr.split('\n').filter((one) => /^warning: /.test(one))
-      return { exitCode, zxid, error, refused, warnings, point: plan?.base.moment, lost: plan?.loses.lastZxid }
+      // A hint can repeat the command line, which names the input.
+      const failure = JSON.stringify(error)?.replaceAll('vol/repo', 'vol')
+      return { exitCode, zxid, failure, refused, warnings, point: plan?.base.moment, lost: plan?.loses.lastZxid }
     }
     expect(summary(backup)).toEqual(summary(files))
     return files
@@ -211,10 +213,11 @@ describe('--at means the same on files and on their backup', () => {
     expect(JSON.parse(stdout).plan.loses.lastZxid).toBe(LAST)
   })
 
-  test('a time that is within the logs only in the local zone is refused by build, but not by show', async () => {
+  test('a time whose zone decides the point is a usage error', async () => {
     const local = new Date((await times()).at(-5)! + 8 * 3_600_000).toISOString().replace('Z', '')
     const env = { TZ: 'Asia/Shanghai' }
-    expect((await both(`snapshot show @ --at ${local} --json`, env)).exitCode).toBe(0)
-    expect((await both(`snapshot build @ --at ${local} ${PLAN}`, env)).stdout).toContain('refused.time-zone')
+    for (const line of [`snapshot show @ --at ${local} --json`, `snapshot build @ --at ${local} ${PLAN}`]) {
+      expect(await both(line, env)).toMatchObject({ exitCode: 2, stdout: expect.stringContaining('ambiguous-time') })
+    }
   })
 })

@@ -48,6 +48,10 @@ describe.each(sampled(COMMANDS, 4))('%s', (command) => {
     expect((await open(command, DATA, at)).text).toMatch(/the files end at 0x73\b.*, before /)
   })
 
+  test('fails for a zxid beyond the files', async () => {
+    expect((await open(command, DATA, '0x74')).exitCode).toBe(command === 'snapshot verify' ? 1 : 5)
+  })
+
   test('reports missing logs', async () => {
     // Without --at, verify examines a file and not a tree.
     const at = command === 'snapshot verify' ? 'latest' : undefined
@@ -72,7 +76,7 @@ test.each(['snapshot build', 'snapshot convert'])('%s never calls an outdated tr
   const refused = (code: string) => ({ exitCode: 5, text: expect.stringContaining(`refused.${code}`) })
   const planned = (loss: string) => ({ exitCode: 0, text: expect.stringContaining(`loses: ${loss}`) })
   expect(await open(command, alone)).toMatchObject(refused('unknown-fact'))
-  expect(await open(command, DATA, '0x74')).toMatchObject(refused('not-reached'))
+  expect((await open(command, DATA, '0x74', '--json')).stdout).toContain('refused.not-reached')
   expect(await open(command, DATA, LATER)).toMatchObject(planned('possibly transactions after 0x73'))
   expect(await open(command, alone, undefined, '--log-dir', alone)).toMatchObject(planned('possibly'))
   expect(await open(command, DATA)).toMatchObject(planned('nothing'))

@@ -42,9 +42,7 @@ describe('ids without 0x', () => {
     expect(existsSync(output)).toBe(false)
   })
 
-  test('decimal is used, with a warning only if both readings exist', async () => {
-    const both = await dump('--from-zxid', '35', '--limit', '1')
-    expect([zxids(both), both.stderr]).toEqual([['0x23'], expect.stringMatching(/decimal \(0x23\).*0x35/)])
+  test('decimal is used if only that reading exists', async () => {
     const decimal = await dump('--from-zxid', '115')
     expect([zxids(decimal), decimal.stderr]).toEqual([['0x73'], ''])
   })
@@ -62,7 +60,7 @@ describe('ids without 0x', () => {
 
   test('standard input is not consumed by the check', async () => {
     const result = await zkops(['log', 'dump', '-', '--format=jsonl', '--from-zxid=12'], { input: log(creates(12)) })
-    expect([zxids(result), result.stderr]).toEqual([['0xc'], expect.stringContaining('read as decimal')])
+    expect([zxids(result), result.stderr]).toEqual([['0xc'], ''])
   })
 
   test('a signed session id selects its transactions', async () => {
@@ -76,16 +74,10 @@ describe('the time of a restore', () => {
   const build = (...at: string[]): Promise<CliResult> =>
     run(['snapshot', 'build', SAMPLES, '--output', output, '--dry-run', '--at', ...at], 'Asia/Shanghai')
 
-  test('is refused if only the local reading is inside the logs', async () => {
-    const { exitCode, stdout, stderr } = await build('2026-11-24 21:22:58,843')
-    expect(exitCode).toBe(5)
-    expect(stdout + stderr).toContain('local reading (2026-11-24T13:22:58.843Z)')
-  })
-
   test.each([
     [['2026-11-24 21:22:58,843', '--time-zone', 'local'], /^$/],
     [['2026-11-24 08:22:58,843', '--time-zone=-05:00'], /^$/],
-    [['2026-11-24 13:22:58,843'], /read as UTC/],
+    [['2026-11-24 13:22:58,843', '--time-zone', 'UTC'], /^$/],
     [['1795526578843'], /read as a Unix time/],
   ])('%j is shown as it was interpreted', async (at, warning) => {
     const { exitCode, stdout, stderr } = await build(...at)

@@ -12,13 +12,13 @@ import { parsePathGlob, parseZnodePath } from '../../support/znode-path.ts'
 /** The parsed values of a set of flags. */
 export type FlagValues<Set> = Readonly<Omit<InferredFlags<Set>, 'json'>>
 
-/** A zxid. Check a decimal one against the data with `checkAmbiguousId`. */
+/** A zxid. Check a decimal one against the data with `checkZxids`. */
 export const zxid = Flags.custom<ParsedId>({
   helpValue: '<0x…>',
   parse: async (input) => parseId(input, 'zxid'),
 })
 
-/** A session id. Check a decimal one against the data with `checkAmbiguousId`. */
+/** A session id. Check a decimal one against the data with `checkSessionId`. */
 export const sessionId = Flags.custom<ParsedId>({
   helpValue: '<0x…>',
   parse: async (input) => parseId(input, 'session id'),

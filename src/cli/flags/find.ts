@@ -1,4 +1,5 @@
 import * as Flags from '@oclif/core/flags'
+import { isZoneless } from '../../support/ambiguity.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { isoTime } from '../../support/time.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -67,5 +68,6 @@ export function criteriaOf<K extends string>(flags: FindFlags, rootPath: string)
     maxBytes,
     olderThan: older && new Date(older.timeMs),
     newerThan: newer && new Date(newer.timeMs),
+    localTimes: [older, newer].some(isZoneless) ? { olderMs: older?.localMs, newerMs: newer?.localMs } : undefined,
   }
 }

@@ -81,7 +81,7 @@ export async function inspectInput(
     throw mixedInputError(liveFlag, `the path "${inputPath}"`, hint)
   }
 
-  const history = flags.history ? { sinceMs: flags.since?.timeMs, limit: flags.limit ?? DEFAULT_LIMIT } : undefined
+  const history = flags.history ? { since: flags.since, limit: flags.limit ?? DEFAULT_LIMIT } : undefined
   // Scripts may pass --inventory with every call, so it has no effect beside a path.
   const hasPath = [inputPath, flags.config, flags['log-dir'], flags.repo].some((path) => path !== undefined)
   const inventory = hasPath ? undefined : flags.inventory

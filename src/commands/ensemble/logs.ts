@@ -10,6 +10,7 @@ import { streamLogs } from '../../operations/diagnose/logs/logs.ts'
 import { countOf } from '../../render/common/amounts.ts'
 import { printable } from '../../render/common/style.ts'
 import { type ServerLineJson, serverLineJson, serverLinesText } from '../../render/ensemble/logs.ts'
+import { ambiguousTime, earliestMs, isBetweenReadings, isZoneless } from '../../support/ambiguity.ts'
 import { parseServerId } from '../../support/id64.ts'
 import { warn } from '../../support/warn.ts'
 
@@ -68,13 +69,16 @@ export default class EnsembleLogs extends StreamCommand {
     await streamLogs({
       ids: [...(argv as string[]).map(parseServerId), ...member],
       target: await this.targets.hosts(liveOptions(flags)),
-      sinceMs: since?.timeMs,
+      sinceMs: since && earliestMs(since),
       lines: flags.lines ?? defaultLines,
       level,
       follow,
       omitsProbes: isScreen,
       signal: this.signal,
       onLines: (lines) => {
+        if (isZoneless(since) && lines.some(({ timeMs }) => isBetweenReadings(timeMs, since))) {
+          throw ambiguousTime(since, 'its readings select different lines')
+        }
         const text = isText
           ? serverLinesText(lines, style, isScreen ? width : undefined)
           : lines.map(serverLineJson).join('')

@@ -1,99 +1,106 @@
 /*
- * Settles a value of --at that has several readings, by checking which of them the data covers. The parser chooses one
- * reading and attaches the others: `localMs` for a time without a zone, `hexReading` for a number or an age that is
- * also a hexadecimal zxid, and `unixMs` for a number that is also a Unix time.
+ * Settles a zxid or a value of --at that has several readings, for files and for backups. The parser chooses one reading
+ * and attaches the others: `localMs` for a time without a zone, `hexReading` for a number or an age that is also a
+ * hexadecimal zxid, and `unixMs` for a number that is also a Unix time. Readings that select different transactions are
+ * a usage error.
  */
 
+import { epochOf } from '../../formats/zxid.ts'
+import { ambiguousTime, type ZonelessTime } from '../../support/ambiguity.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { checkAmbiguousId } from '../../support/id64.ts'
+import { ambiguousIds, type ParsedId } from '../../support/id64.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import { isoTime } from '../../support/time.ts'
 import { warn } from '../../support/warn.ts'
-import { coverageText, coversTime, type LogSpan } from './log-coverage.ts'
-
-export interface ResolvedPointInTime {
-  readonly pointInTime: PointInTime
-  /** Why a restore must not use this interpretation. */
-  readonly refusal?: Refusal
-}
+import { hasBegunAt, type LogSpan } from './log-coverage.ts'
 
 /** The zxids and time spans that the data covers. */
-interface Coverage {
+export interface Coverage {
   exists(zxid: bigint): boolean
   /** One span per history that has transactions. */
   readonly spans: readonly LogSpan[]
 }
 
-/** Resolves an ambiguous value of --at, for files and for backups. Throws `usage.ambiguous-id`. */
-export function disambiguate(requestedPoint: PointInTime, coverage: Coverage): ResolvedPointInTime {
-  const { localMs, hexReading, unixMs, ...pointInTime } = requestedPoint
-  if (localMs !== undefined) return resolveZonelessTime(pointInTime, localMs, coverage.spans)
-  if (hexReading === undefined) return { pointInTime }
+/** The other reading of a time: the same clock time in this machine's zone, or the zxid that an age such as 4d spells. */
+type RivalPoint = { readonly timeMs: number } | { readonly zxid: bigint }
 
-  const decimalZxid = pointInTime.zxid ?? pointInTime.beforeZxid
-  const isAge = decimalZxid === undefined
-  if (isAge) {
-    if (coverage.exists(hexReading)) reportAmbiguousAge(pointInTime.timeMs!, hexReading, coverage.spans)
-    return { pointInTime }
-  }
-  return resolveNumber(pointInTime, { decimalZxid, hexReading, unixMs }, coverage)
+export function rivalOf({ timeMs, localMs, hexReading }: PointInTime): RivalPoint | undefined {
+  if (localMs !== undefined) return { timeMs: localMs }
+  return timeMs === undefined || hexReading === undefined ? undefined : { zxid: hexReading }
 }
 
-/** A time without a zone was read as UTC. It is refused if the logs cover only its local reading. */
+/** `differsFromRival`: the time and its `rivalOf` select different transactions. Throws `usage.ambiguous-*`. */
+export function disambiguate(requested: PointInTime, coverage: Coverage, differsFromRival: boolean): PointInTime {
+  const { localMs, hexReading, unixMs, ...pointInTime } = requested
+  const { timeMs } = pointInTime
+  if (localMs !== undefined) {
+    return resolveZonelessTime(pointInTime, { timeMs: timeMs!, localMs }, coverage.spans, differsFromRival)
+  }
+  if (hexReading === undefined) return pointInTime
+  if (timeMs !== undefined) {
+    if (differsFromRival && coverage.exists(hexReading)) throw ambiguousAge(timeMs, hexReading)
+    return pointInTime
+  }
+
+  const id = { value: pointInTime.zxid ?? pointInTime.beforeZxid!, hexReading }
+  const isZxid = coverage.exists(id.value) || coverage.exists(hexReading)
+  if (unixMs !== undefined && !isZxid) return resolveUnixTime(id.value, unixMs, coverage.spans)
+  checkZxids([id], coverage)
+  return pointInTime
+}
+
+/** Throws `usage.ambiguous-id` if digits without 0x may be meant as hexadecimal. */
+export function checkZxids(ids: readonly ParsedId[], coverage: Coverage): void {
+  if (ids.some((id) => mayBeHexadecimal(id, coverage))) throw ambiguousIds(ids, 'zxid')
+}
+
+function mayBeHexadecimal({ value, hexReading }: ParsedId, { exists, spans }: Coverage): boolean {
+  if (hexReading === undefined) return false
+  if (exists(hexReading)) return true
+  if (exists(value)) return false
+  // Neither is in the data. Decimal zxids of an ensemble, read as hexadecimal, are in an epoch far after the last.
+  return spans.some(({ firstZxid, lastZxid }) => {
+    const enclosesTransactions = value <= lastZxid && firstZxid <= hexReading
+    return enclosesTransactions && epochOf(hexReading) <= epochOf(lastZxid)
+  })
+}
+
 function resolveZonelessTime(
   pointInTime: PointInTime,
-  localMs: number,
+  time: ZonelessTime,
   spans: readonly LogSpan[],
-): ResolvedPointInTime {
-  const utcMs = pointInTime.timeMs!
-  const localSpan = spans.find((span) => coversTime(span, localMs))
-  if (localSpan === undefined || spans.some((span) => coversTime(span, utcMs))) return { pointInTime }
-  return { pointInTime, refusal: zoneRefusal(utcMs, localMs, localSpan) }
+  differs: boolean,
+): PointInTime {
+  if (differs) throw ambiguousTime(time, 'its readings select different transactions')
+  // Data that ends before both readings counts as current only if it is so at the later one.
+  const isAfterData = spans.length > 0 && spans.every(({ lastMs }) => lastMs <= time.timeMs)
+  return isAfterData ? { ...pointInTime, timeMs: Math.max(time.timeMs, time.localMs) } : pointInTime
 }
 
-interface NumberReadings {
-  readonly decimalZxid: bigint
-  readonly hexReading: bigint
-  readonly unixMs: number | undefined
-}
-
-/** A number is read as a Unix time only if the data has neither of its readings as a zxid. */
-function resolveNumber(
-  pointInTime: PointInTime,
-  { decimalZxid, hexReading, unixMs }: NumberReadings,
-  { exists, spans }: Coverage,
-): ResolvedPointInTime {
-  if (unixMs === undefined || exists(decimalZxid) || exists(hexReading)) {
-    checkAmbiguousId({ value: decimalZxid, hexReading }, 'zxid', exists)
-    return { pointInTime }
+/** For a number that is no zxid in the data. */
+function resolveUnixTime(number: bigint, unixMs: number, spans: readonly LogSpan[]): PointInTime {
+  if (unixMs <= Date.now() && spans.some((span) => hasBegunAt(span, unixMs))) {
+    warn(`${number} is not a zxid in the data and was read as a Unix time (${isoTime(unixMs)}).`)
+    return { timeMs: unixMs }
   }
-  if (spans.some((span) => coversTime(span, unixMs))) {
-    warn(`${decimalZxid} is not a zxid in the data and was read as a Unix time (${isoTime(unixMs)}).`)
-    return { pointInTime: { timeMs: unixMs } }
-  }
-  warn(`${decimalZxid} was read as a decimal zxid (${hex64(decimalZxid)}). Pass @${decimalZxid} if it is a Unix time.`)
-  return { pointInTime }
+  const message = `ambiguous point in time "${number}": the data has neither that zxid nor that Unix time`
+  throw new ZkopsError('usage.ambiguous-id', message, {
+    readings: [
+      { meaning: `the Unix time (${isoTime(unixMs)})`, spellings: { [`${number}`]: `@${number}` } },
+      { meaning: 'the decimal zxid', spellings: { [`${number}`]: hex64(number) } },
+    ],
+  })
 }
 
-/**
- * Input such as `4d` is an age, but may have been copied from the name snapshot.4d. Throws if the age is before all
- * logs, and otherwise warns.
- */
-function reportAmbiguousAge(timeMs: number, zxid: bigint, spans: readonly LogSpan[]): void {
+/** Input such as `4d` is an age, but may have been copied from the name snapshot.4d. */
+function ambiguousAge(timeMs: number, zxid: bigint): ZkopsError {
   const input = zxid.toString(16)
-  const hint = `Pass ${hex64(zxid)} for the zxid, or ${input.slice(0, -1)}days for the age.`
-  if (spans.length > 0 && spans.every(({ firstMs }) => timeMs < firstMs)) {
-    const message = `ambiguous point in time "${input}": the age is before the logs, but zxid ${hex64(zxid)} is in the data`
-    throw new ZkopsError('usage.ambiguous-id', message, { hint })
-  }
-  warn(`${input} was read as an age (${isoTime(timeMs)}). ${hint}`)
-}
-
-function zoneRefusal(timeMs: number, localMs: number, span: LogSpan): Refusal {
-  const utc = isoTime(timeMs)
-  const local = isoTime(localMs)
-  const why = `the time has no zone, and ${coverageText(span)}. That includes its local reading (${local}) but not its UTC reading (${utc}). Pass --time-zone local or --time-zone UTC`
-  return refusal('time-zone', why, { utc, local })
+  const message = `ambiguous point in time "${input}": it is an age, and zxid ${hex64(zxid)} is in the data`
+  return new ZkopsError('usage.ambiguous-id', message, {
+    readings: [
+      { meaning: 'the zxid', spellings: { [input]: hex64(zxid) } },
+      { meaning: `the age (${isoTime(timeMs)})`, spellings: { [input]: `${input.slice(0, -1)}days` } },
+    ],
+  })
 }

@@ -1,14 +1,13 @@
 /* Resolves a requested point in time to the restore point at which the replay ends. */
 
 import { hex64 } from '../../support/bigint.ts'
-import type { Refusal } from '../../support/change.ts'
 import { ignoreCodes, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { deletionPaths, type PointInTime } from '../../support/point-in-time.ts'
 import { findSnapshots } from '../data-files.ts'
 import type { LoggedDeletion } from '../history/last-deletion.ts'
-import { disambiguate, type ResolvedPointInTime } from './disambiguate.ts'
-import { logCoverage } from './log-coverage.ts'
+import { disambiguate, rivalOf } from './disambiguate.ts'
+import { type LogSpan, logCoverage } from './log-coverage.ts'
 import type { ReadLogsOptions } from './read-logs.ts'
 import type { RestorePoint } from './restore-point.ts'
 
@@ -17,20 +16,42 @@ interface PointInTimeSource extends ReadLogsOptions {
   readonly location?: string | undefined
 }
 
-/** Reads the logs only if the input is ambiguous. Throws `usage.ambiguous-id` and `input.*`. */
-async function disambiguateFromFiles(
-  pointInTime: PointInTime,
-  source: PointInTimeSource,
-): Promise<ResolvedPointInTime> {
+/** Reads the logs only if the input is ambiguous. Throws `usage.ambiguous-*` and `input.*`. */
+async function disambiguateFromFiles(pointInTime: PointInTime, source: PointInTimeSource): Promise<PointInTime> {
   const { zxid, beforeZxid, localMs, hexReading } = pointInTime
-  if (localMs === undefined && hexReading === undefined) return { pointInTime }
+  if (localMs === undefined && hexReading === undefined) return pointInTime
   const candidateZxids = [zxid, beforeZxid, hexReading].filter((candidate) => candidate !== undefined)
-  const { span, zxids } = await logCoverage(source, { zxids: candidateZxids, sessions: [] })
-  const existingZxids = new Set([...zxids, ...(await snapshotZxids(source.location))])
-  return disambiguate(pointInTime, {
-    exists: (candidate) => existingZxids.has(candidate),
-    spans: span === null ? [] : [span],
-  })
+  const matches = selectedByOneReading(pointInTime)
+  const logged = await logCoverage(source, { zxids: candidateZxids, sessions: [], matches })
+  // A pipe may contain any reading.
+  if (logged === undefined) return disambiguate(pointInTime, { exists: () => true, spans: [] }, true)
+
+  const { span, zxids, hasMatch } = logged
+  const snapshots = await snapshotZxids(source.location)
+  const existingZxids = new Set([...zxids, ...snapshots])
+  const coverage = { exists: (candidate: bigint) => existingZxids.has(candidate), spans: span === null ? [] : [span] }
+  return disambiguate(pointInTime, coverage, hasMatch || maySelectOtherSnapshot(pointInTime, span, snapshots))
+}
+
+/** A test for the transactions that a time includes and its other reading does not, or the reverse. */
+function selectedByOneReading(pointInTime: PointInTime): ((zxid: bigint, timeMs: number) => boolean) | undefined {
+  const rival = rivalOf(pointInTime)
+  if (rival === undefined) return undefined
+  return (zxid, timeMs) => {
+    const isInRival = 'timeMs' in rival ? timeMs <= rival.timeMs : zxid <= rival.zxid
+    return isInRival !== timeMs <= pointInTime.timeMs!
+  }
+}
+
+/** Before the logs begin, no record shows whether two readings select the same snapshot. */
+function maySelectOtherSnapshot(
+  { timeMs, localMs }: PointInTime,
+  span: LogSpan | null,
+  snapshots: readonly bigint[],
+): boolean {
+  if (timeMs === undefined) return false
+  const olderSnapshots = snapshots.filter((zxid) => span === null || zxid < span.firstZxid)
+  return olderSnapshots.length > 1 && (span === null || Math.min(timeMs, localMs ?? timeMs) < span.firstMs)
 }
 
 export async function snapshotZxids(snapshotPath: string | undefined): Promise<readonly bigint[]> {
@@ -45,19 +66,16 @@ export interface FoundPointInTime {
   readonly findings: readonly Finding[]
   /** A description for the plan. */
   readonly text: string
-  /** Why a restore must not use this point in time. Read-only commands ignore it. */
-  readonly refusal?: Refusal
   /** The deletion that the point in time precedes, if it was selected by one. */
   readonly deletion?: LoggedDeletion | undefined
 }
 
-/** Throws `input.*`, and `usage` for an invalid path or an ambiguous zxid. */
+/** Throws `input.*`, and `usage` for an invalid path or an ambiguous value. */
 export async function findPointInTime(
   requestedPoint: PointInTime,
   source: PointInTimeSource,
 ): Promise<FoundPointInTime> {
-  const { pointInTime, ...refusalField } = await disambiguateFromFiles(requestedPoint, source)
-  return { ...(await toRestorePoint(pointInTime, source)), ...refusalField }
+  return toRestorePoint(await disambiguateFromFiles(requestedPoint, source), source)
 }
 
 async function toRestorePoint(pointInTime: PointInTime, logs: ReadLogsOptions): Promise<FoundPointInTime> {

@@ -5,6 +5,7 @@ import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
+import { spoolStdin } from '../../io/stdin-copy.ts'
 import { hex64, maxOf, minOf } from '../../support/bigint.ts'
 import { isCode } from '../../support/errors.ts'
 import { isoTime } from '../../support/time.ts'
@@ -26,28 +27,40 @@ export interface LogCoverage {
   readonly zxids: ReadonlySet<bigint>
   /** The requested session ids that were found. */
   readonly sessions: ReadonlySet<bigint>
+  /** Whether a transaction passed `matches`. */
+  readonly hasMatch: boolean
 }
 
-/** Reads all logs once. Finds nothing if one of them is a pipe, which cannot be read twice. Throws `input.*`. */
-export async function logCoverage(
-  options: ReadLogsOptions,
-  wanted: { readonly zxids: readonly bigint[]; readonly sessions: readonly bigint[] },
-): Promise<LogCoverage> {
+interface CoverageQuery {
+  readonly zxids: readonly bigint[]
+  readonly sessions: readonly bigint[]
+  readonly matches?: ((zxid: bigint, timeMs: number) => boolean) | undefined
+}
+
+/** Reads all logs once. Undefined if one of them is a named pipe, which cannot be read twice. Throws `input.*`. */
+export async function logCoverage(options: ReadLogsOptions, query: CoverageQuery): Promise<LogCoverage | undefined> {
+  await spoolStdin(options.logPaths, options.signal)
   const { logs, snapshots, read } = await openLogsIfAny(options)
-  const zxids = new Set<bigint>()
+  if (logs.some(({ file }) => file !== '-' && !statSync(file).isFile())) return undefined
+
+  const zxids = new Set<bigint>(snapshots)
   const sessions = new Set<bigint>()
   let span: LogSpan | null = null
-  const hasPipe = logs.some(({ file }) => file === '-' || !statSync(file).isFile())
-  if (hasPipe) return { span, zxids, sessions }
-
-  for (const zxid of snapshots) zxids.add(zxid)
+  let hasMatch = false
   for await (const part of read({ passUnknown: true })) {
     if (part.kind !== 'records') continue
     span = extendSpan(span, part)
-    for (const zxid of wanted.zxids.filter((id) => hasZxid(part, id))) zxids.add(zxid)
-    for (const session of wanted.sessions.filter((id) => hasField(part, FIELD.session, id))) sessions.add(session)
+    for (const zxid of query.zxids.filter((id) => hasZxid(part, id))) zxids.add(zxid)
+    for (const session of query.sessions.filter((id) => hasField(part, FIELD.session, id))) sessions.add(session)
+    hasMatch ||= hasRecord(part, query.matches)
   }
-  return { span, zxids, sessions }
+  return { span, zxids, sessions, hasMatch }
+}
+
+function hasRecord(batch: RecordBatch, matches: CoverageQuery['matches']): boolean {
+  if (matches === undefined) return false
+  for (let row = 0; row < batch.count; row++) if (matches(zxidAt(batch, row), timeAt(batch, row))) return true
+  return false
 }
 
 /** Accepts a directory without logs, because the command decides whether that is an error. */
@@ -78,10 +91,8 @@ export function extendSpan(span: LogSpan | null, batch: RecordBatch): LogSpan {
 }
 
 /** The span starts on a whole second, because times are often typed without milliseconds. */
-export function coversTime(span: LogSpan | null, timeMs: number): boolean {
-  if (span === null) return false
-  const firstSecondMs = Math.floor(span.firstMs / 1000) * 1000
-  return timeMs >= firstSecondMs && timeMs <= span.lastMs
+export function hasBegunAt({ firstMs }: LogSpan, timeMs: number): boolean {
+  return timeMs >= Math.floor(firstMs / 1000) * 1000
 }
 
 export function coverageText(span: LogSpan | null): string {

@@ -8,7 +8,7 @@
 
 import { ANY_JUTE_MAXBUFFER, DEFAULT_JUTE_MAXBUFFER, payloadLimit } from '../../formats/txnlog/scan.ts'
 import { spoolStdin } from '../../io/stdin-copy.ts'
-import type { Refusal } from '../../support/change.ts'
+import { hex64 } from '../../support/bigint.ts'
 import { type ErrorDetails, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
@@ -50,8 +50,6 @@ export interface OpenTree {
   readonly digests: boolean
   readonly findings: readonly Finding[]
   readonly reach: TreeReach
-  /** Why a restore must not use this point in time. */
-  readonly refusal?: Refusal | undefined
   /** The deletion that the point in time precedes, if it was selected by one. */
   readonly deletion?: LoggedDeletion | undefined
 }
@@ -65,7 +63,7 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
 async function openWithLogs(options: OpenTreeOptions): Promise<OpenTree> {
   const { location: inputPath, logs, at = {} } = options
   // `until` is undefined if the point in time is a deletion that the logs do not contain.
-  const { until, text, findings, refusal, deletion } = await findPointInTime(at, { ...options, logPaths: logs })
+  const { until, text, findings, deletion } = await findPointInTime(at, { ...options, logPaths: logs })
   if (until === undefined) {
     throw new ZkopsError('input.not-deleted', `the logs in ${logs[0]} contain no point in time ${text}`)
   }
@@ -84,7 +82,6 @@ async function openWithLogs(options: OpenTreeOptions): Promise<OpenTree> {
     timeMs: treeTimeMs(restored),
     reach,
     replay: proof,
-    refusal: options.refusal ?? refusal,
     deletion: options.point?.deletion ?? deletion,
     digests: hasSnapshotDigest || proof.checked > 0,
     findings: [...(options.findings ?? []), ...findings, ...reach.findings, ...restoreFindings(restored, until)],
@@ -103,11 +100,20 @@ function restoreFindings(restored: Restored, until: RestorePoint): readonly Find
   return [...findings, ...digestMismatchFindings(proof, sources)]
 }
 
-/**
- * Opens the tree for a command that only reads. If a record exceeds the default jute.maxbuffer, the tree is opened
- * again with a limit that accepts any size.
- */
+/** Opens the tree for a command that shows or copies it. Also throws `refused.not-reached` for a zxid beyond the files. */
 export async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
+  const openedTree = await openWithAnyLimit(options)
+  const { reach, findings, zxid } = openedTree
+  if (reach.answer !== 'no' || reach.zxid === undefined) return openedTree
+
+  const cause = findings.find(({ code, severity }) => severity !== 'info' && code !== 'tree.short')
+  throw new ZkopsError('refused.not-reached', cause === undefined ? reach.why : `${reach.why}: ${cause.message}`, {
+    hint: `Pass the later logs with --log-dir, use another member's files, or pass --at ${hex64(zxid!)} for the older tree.`,
+  })
+}
+
+/** If a record exceeds the default jute.maxbuffer, the tree is opened again with a limit that accepts any size. */
+async function openWithAnyLimit(options: OpenTreeOptions): Promise<OpenTree> {
   if (options.juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) return openTree(options)
   const unlimitedOptions = { ...options, juteMaxbuffer: ANY_JUTE_MAXBUFFER }
 

@@ -18,6 +18,8 @@ export type TreeReach = PointReach & {
   readonly findings: readonly Finding[]
   /** The requested time, as it was understood. */
   readonly timeMs?: number | undefined
+  /** The requested zxid, if the files end before it. */
+  readonly zxid?: bigint | undefined
   /** Why no snapshot may be written from the tree. */
   readonly refusal?: Refusal | undefined
   readonly loses?: Pick<Loss, 'uncounted'>
@@ -65,11 +67,11 @@ export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint,
   const isAlreadyReported = hasNoLogs && !hasRequestedPoint
   if (!isAlreadyReported) {
     const message = `${reach.why}: this is the tree at ${hex64(zxid)}`
-    findings.push(treeFinding('tree.short', 'warning', message, { zxid }))
+    findings.push(treeFinding('tree.short', reach.answer === 'no' ? 'error' : 'warning', message, { zxid }))
   }
   // A tree that certainly ends too early is refused. In case of doubt, only an unknown dataLogDir refuses it.
   const writeRefusal = reach.answer === 'no' ? refusal('not-reached', reach.why, { lastZxid: zxid }) : logDirRefusal
-  return { ...reach, timeMs, findings, refusal: writeRefusal, loses }
+  return { ...reach, timeMs, zxid: until.zxid, findings, refusal: writeRefusal, loses }
 }
 
 /** Finds a rejected snapshot that proves transactions after `zxid`. One from the start of an epoch proves none. */

@@ -1,5 +1,5 @@
 /* The types that `openInput` (input/open.ts) returns. Readers resolve no paths themselves. */
-import type { Loss, Refusal } from '../../support/change.ts'
+import type { Loss } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import type { LoggedDeletion } from '../history/last-deletion.ts'
@@ -26,8 +26,6 @@ export interface DataInput extends ReadOptions {
   /** Gaps and damage in a repository. */
   readonly findings?: readonly Finding[]
   readonly point?: FetchedPoint | undefined
-  /** Why a restore must not use this point in time. */
-  readonly refusal?: Refusal | undefined
 }
 
 /** The point that was requested from a repository. */

@@ -1,7 +1,9 @@
 /* Selects the logs that can have transactions in a range of zxids or times. Pure. */
+
 import type { SelectionFlags } from '../../datadir/read/log-selection.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { FIELD } from '../../formats/txnlog/ops.ts'
+import { earliestMs, latestMs } from '../../support/ambiguity.ts'
 
 export interface LogStart {
   /** The zxid in the file name. */
@@ -38,7 +40,7 @@ type StartTimes = readonly (number | undefined)[]
  * them, and the later of the two applies. Logs without a known start are passed over.
  */
 function firstLogZxid(logs: readonly LogStart[], startTimes: StartTimes, window: SelectionFlags): bigint {
-  const sinceMs = window.since?.timeMs ?? -Infinity
+  const sinceMs = window.since === undefined ? -Infinity : earliestMs(window.since)
   let indexByTime = 0
   for (const [i, timeMs] of startTimes.entries()) {
     if (timeMs === undefined) continue
@@ -59,7 +61,7 @@ function firstZxidAfterUntil(
   startTimes: StartTimes,
   { until }: SelectionFlags,
 ): bigint | undefined {
-  const untilMs = until?.endOfDayMs ?? until?.timeMs ?? Infinity
+  const untilMs = until === undefined ? Infinity : latestMs(until)
   const lastIndexInRange = startTimes.findLastIndex((timeMs) => timeMs !== undefined && timeMs <= untilMs)
   return logs.find((_, i) => i > lastIndexInRange && startTimes[i] !== undefined)?.zxid
 }

@@ -4,10 +4,12 @@ import type { Kind } from '../../apps/detect.ts'
 import type { AppEvent } from '../../apps/history/events.ts'
 import { LockCounter, type LockTotals } from '../../apps/history/lock-totals.ts'
 import type { Tracker } from '../../apps/history/tracker.ts'
+import { ambiguousTime, isBetweenReadings, isZoneless } from '../../support/ambiguity.ts'
+import type { ParsedTime } from '../../support/time.ts'
 import { isWithin } from '../../support/znode-path.ts'
 
 export interface HistoryOptions {
-  readonly sinceMs: number | undefined
+  readonly since?: ParsedTime | undefined
   /** The number of events to keep, counted from the newest. */
   readonly limit: number
   /** Selects applications by path, in addition to the root. */
@@ -96,9 +98,14 @@ export class EventCollector {
 
 const confirms = (tracker: Tracker, path: string): boolean => tracker.confirms?.(path) ?? true
 
-function isInScope(event: AppEvent, { kind, root = '/', sinceMs, includes }: HistoryScope): boolean {
+/** Throws `usage.ambiguous-time`. */
+function isInScope(event: AppEvent, { kind, root = '/', since, includes }: HistoryScope): boolean {
   if (kind !== undefined && event.kind !== kind) return false
   if (!isWithin(event.path, root) || includes?.(event.path) === false) return false
-  const isTooOld = sinceMs !== undefined && (event.time?.getTime() ?? 0) < sinceMs
-  return !isTooOld
+  if (since === undefined) return true
+  const timeMs = event.time?.getTime() ?? 0
+  if (isZoneless(since) && isBetweenReadings(timeMs, since)) {
+    throw ambiguousTime(since, 'its readings select different events')
+  }
+  return timeMs >= since.timeMs
 }

@@ -16,7 +16,7 @@ import { txnAt } from '../../formats/txnlog/decode.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { follows } from '../../formats/zxid.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
+import { ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
@@ -133,7 +133,9 @@ async function startingTree(input: DataInput, firstZxid: bigint, lastZxid = BEYO
     // A fuzzy snapshot is consistent only once the transactions that it overlaps have been replayed.
     const reach = highestReflectedZxid({ ...snapshotTree.snapshot!, zxid: snapshotTree.zxid! })
     if (reach <= snapshotTree.zxid!) return snapshotTree
-    const replayedTree = await openOfflineTree({ ...options, at: { zxid: reach } }).catch(ignoreInputError)
+    const replayedTree = await openOfflineTree({ ...options, at: { zxid: reach } })
+      .catch(ignoreCodes('refused.not-reached'))
+      .catch(ignoreInputError)
     if (replayedTree !== undefined) return replayedTree
   }
   return 'none'

@@ -14,7 +14,7 @@ import type { NodeBatch, SnapshotPart } from '../../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { openInput, type TreeLocation } from '../../input/open.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
-import { checkAmbiguousId } from '../../support/id64.ts'
+import { checkSessionId } from '../../support/id64.ts'
 import { pathGlob } from '../../support/path-glob.ts'
 import type { FindCriteria } from '../../znodes/find-criteria.ts'
 
@@ -103,7 +103,7 @@ async function* checkingOwner(
     }
     yield part
   }
-  checkAmbiguousId({ value, hexReading }, 'session id', (id) => seenOwners.has(id))
+  checkSessionId({ value, hexReading }, (id) => seenOwners.has(id))
 }
 
 function hasOwner(batch: NodeBatch, owner: bigint): boolean {

@@ -8,7 +8,7 @@ import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
 import { record } from '../../change/znodes/tally.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { checkAmbiguousId } from '../../support/id64.ts'
+import { checkSessionId } from '../../support/id64.ts'
 import { plural } from '../../support/plural.ts'
 import { cheapTest, type FindCriteria } from '../../znodes/find-criteria.ts'
 import { liveAcls, noZnode } from '../../znodes/live/znode.ts'
@@ -76,7 +76,16 @@ function planMissing(planning: PlanContext, { ifExists, criteria }: RemoveOption
 
 /** Identifies the change, so that the same command continues an unfinished run. */
 function changeKey({ recursive, keepRoot, criteria }: RemoveOptions): unknown {
-  const { below: _path, ownerHexReading: _hexReading, limit, olderThan, newerThan, owner, ...otherCriteria } = criteria
+  const {
+    below: _path,
+    ownerHexReading: _hexReading,
+    localTimes: _localTimes,
+    limit,
+    olderThan,
+    newerThan,
+    owner,
+    ...otherCriteria
+  } = criteria
   // An age resolves to a different time in every run, so the key records only whether it is absent.
   const times = [!olderThan, !newerThan]
   return { recursive, keepRoot, limit, ...otherCriteria, owner: String(owner), times }
@@ -147,7 +156,7 @@ function selector({ criteria, keepRoot }: RemoveOptions): (live: LiveZnode) => l
 function checkOwnerId(criteria: FindCriteria, owners: ReadonlySet<bigint>): void {
   if (criteria.owner === undefined) return
   const reading = { value: criteria.owner, hexReading: criteria.ownerHexReading }
-  checkAmbiguousId(reading, 'session id', (id) => owners.has(BigInt.asIntN(64, id)))
+  checkSessionId(reading, (id) => owners.has(BigInt.asIntN(64, id)))
 }
 
 const valueText = ({ data }: LiveZnode): string => (data == null ? '' : textOf(data))

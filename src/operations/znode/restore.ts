@@ -63,7 +63,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
   const isComparable = isFirstRun && originWarnings.length === 0
   const { findings, objection } = await checkedDeletion(connection, tree, isComparable)
   const whyOutdated = isFirstRun ? (objection ?? (await outdatedReason(connection, options))) : undefined
-  const refused = systemRefusal(connection, path) ?? tree.refusal ?? unverifiedRefusal(options, whyOutdated)
+  const refused = systemRefusal(connection, path) ?? unverifiedRefusal(options, whyOutdated)
   if (refused !== undefined) return prepare(planning, { refused, findings })
 
   await planAncestors(planning, parentContentOf)

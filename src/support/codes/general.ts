@@ -29,8 +29,14 @@ export const USAGE_ERRORS = errorCatalogue(USAGE, {
   },
   'usage.ambiguous-id': {
     summary: 'A zxid, session id or point in time is ambiguous.',
-    cause: 'The value was read as decimal or as an age, but only its hexadecimal reading matches the data.',
-    remedy: 'Prefix a hexadecimal value with 0x, or use the alternative form that the hint shows.',
+    cause:
+      'Digits without 0x can be decimal, hexadecimal, an age or a Unix time, and the readings select different data.',
+    remedy: 'Run one of the printed commands. In scripts, write ids with 0x, ages as 4days and Unix times with @.',
+  },
+  'usage.ambiguous-time': {
+    summary: 'A time without a zone is ambiguous.',
+    cause: "This machine is not on UTC, and the time selects different data in UTC and in the machine's zone.",
+    remedy: 'Pass --time-zone local or --time-zone UTC, or add an offset to the time.',
   },
   'usage.slow-expression': {
     summary: 'A regular expression exceeded its time limit.',

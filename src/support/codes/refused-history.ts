@@ -82,7 +82,8 @@ export const HISTORY_REFUSALS = errorCatalogue(SHARED, {
   'refused.not-reached': {
     summary: 'The logs end before the requested point in time.',
     cause: 'Later logs are missing, or are in another directory.',
-    remedy: 'Supply the later logs or choose an earlier point. To accept the older state, pass --accept-loss.',
+    remedy:
+      'Supply the later logs or choose an earlier point. To build a snapshot of the older state, pass --accept-loss.',
   },
   'refused.nothing-valid': {
     summary: 'The input contains nothing to salvage.',
@@ -108,10 +109,5 @@ export const HISTORY_REFUSALS = errorCatalogue(SHARED, {
     summary: 'Two logs would have the same file name.',
     cause: 'They begin with the same zxid.',
     remedy: 'Compare them with "zkops log diff", and pass only one of them.',
-  },
-  'refused.time-zone': {
-    summary: 'The time zone of the restore point is ambiguous.',
-    cause: 'The time has no zone, and the logs cover its local reading but not its UTC reading.',
-    remedy: 'Pass --time-zone local or --time-zone UTC.',
   },
 })

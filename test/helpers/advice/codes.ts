@@ -35,7 +35,7 @@ export const WITHOUT_COMMAND: readonly string[] = list(`
   joiner-unreachable journal jvm-flag jvm-flags link lint locked maintenance-over member members-differ no-client-part
   no-election-port no-match no-quorum not-a-boundary not-in-line not-listed not-reached not-synced nothing-to-do
   other-device other-ensemble other-place other-volume out-of-order pending releases-differ reused-id same-name server-directory
-  settings-differ shared-address shared-directory static-differs superuser-exists target-exists time-zone
+  settings-differ shared-address shared-directory static-differs superuser-exists target-exists
   two-leaders two-participants two-voters undo-bundle unknown-id unknown-release upgrade-path upgrade-release
 `)
 

@@ -46,7 +46,7 @@ export function writeTree(tree: SyntheticTree, directory = temporaryDirectory(),
 export function offline(
   location: string,
   root?: string,
-  history?: { limit: number; sinceMs?: number },
+  history?: { limit: number; since?: { timeMs: number } },
 ): InspectOptions {
   return {
     input: { tree: { location, juteMaxbuffer: 1_048_575 }, history },
@@ -65,7 +65,7 @@ export function offlineAt(
   const tree = { location, juteMaxbuffer: 1_048_575, at: { zxid: BigInt(zxid) } }
   return {
     ...offline(location, root),
-    input: { tree, history: limit === undefined ? undefined : { limit, sinceMs: undefined } },
+    input: { tree, history: limit === undefined ? undefined : { limit } },
   }
 }
 

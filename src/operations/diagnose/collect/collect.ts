@@ -13,10 +13,12 @@ import { putOwnFile } from '../../../io/replace-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import type { Limits } from '../../../net/remote/capture.ts'
 import { NEEDS_HOSTS } from '../../../support/advice.ts'
+import { earliestMs } from '../../../support/ambiguity.ts'
 import { DAY_MS } from '../../../support/duration.ts'
 import { fileError, ZkopsError } from '../../../support/errors.ts'
 import { registerTemporaryName } from '../../../support/extracted-archives.ts'
 import type { TaskContext } from '../../../support/progress.ts'
+import type { ParsedTime } from '../../../support/time.ts'
 import { ensureWatchdog } from '../../../support/watchdog.ts'
 import { BUNDLE_MANIFEST } from '../inputs/inputs.ts'
 import { checkLive, type LiveCheck, type LiveTarget } from '../live/live.ts'
@@ -44,7 +46,7 @@ export interface CollectOptions extends TaskContext {
   /** Looks for the members that an inventory lacks. That costs a script on a host, so it waits for a sign of one. */
   readonly withAddedMembers?: () => Promise<LiveTarget>
   /** Defaults to the last 24 hours. */
-  readonly sinceMs: number | undefined
+  readonly since?: ParsedTime | undefined
   /** The archive to write. */
   readonly save: string | undefined
 }
@@ -63,9 +65,10 @@ const MAX_LOG_BYTES = 16 << 20
 
 /** Throws `usage`, `refused.target-exists`. */
 export async function collectBundle(options: CollectOptions): Promise<CollectedBundle> {
-  const { live, sinceMs, save, signal, progress } = options
+  const { live, save, signal, progress } = options
   const startedMs = Date.now()
-  const since = Math.max(0, sinceMs ?? startedMs - DAY_MS)
+  // The longer period has the records of both readings of a time without a zone.
+  const since = Math.max(0, options.since === undefined ? startedMs - DAY_MS : earliestMs(options.since))
   if (since > startedMs) {
     throw new ZkopsError('usage', `invalid --since: ${new Date(since).toISOString()} is in the future`)
   }

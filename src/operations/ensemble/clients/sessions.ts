@@ -30,7 +30,7 @@ import type { Dump } from '../../../net/observe/ephemerals.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { checkAmbiguousId } from '../../../support/id64.ts'
+import { checkSessionId } from '../../../support/id64.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { warn } from '../../../support/warn.ts'
 import { checkPath } from '../../../support/znode-path.ts'
@@ -90,7 +90,7 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const maxPaths = options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL
   const allSessions = sessionsOf(flattenConnections(reports), dump, maxPaths)
-  checkSessionId(options, allSessions)
+  checkSessionFilter(options, allSessions)
 
   const selectedSessions = allSessions.filter((session) => isSelected(session, path, options))
   return {
@@ -112,10 +112,10 @@ const MAX_PATHS_IN_DETAIL = 1000
 const MAX_FINDINGS = 20
 
 /** An id that consists only of digits may have been meant as hexadecimal. */
-function checkSessionId({ session, sessionHexReading }: SessionsOptions, sessions: readonly SessionInfo[]): void {
+function checkSessionFilter({ session, sessionHexReading }: SessionsOptions, sessions: readonly SessionInfo[]): void {
   if (session === undefined) return
   const exists = (sessionId: bigint): boolean => sessions.some(({ id }) => BigInt.asUintN(64, id) === sessionId)
-  checkAmbiguousId({ value: session, hexReading: sessionHexReading }, 'session id', exists)
+  checkSessionId({ value: session, hexReading: sessionHexReading }, exists)
 }
 
 function sessionFindings(

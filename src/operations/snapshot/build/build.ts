@@ -71,7 +71,7 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
 
   const findings = [...(input.findings ?? []), ...reach.findings, ...restorePoint.findings, ...draft.findings]
   const unreachedRefusal = options.acceptLoss ? undefined : reach.refusal
-  const refused = input.refusal ?? restorePoint.refusal ?? draft.refused ?? unreachedRefusal ?? member.refused
+  const refused = draft.refused ?? unreachedRefusal ?? member.refused
   if (refused !== null) return refusedChange(plan, refused, findings)
 
   const pointNote = `restore point: ${restorePoint.text}; last transaction included: ${source.last}`
