@@ -28,7 +28,7 @@ export function checkOutputs(zkops: (...args: string[]) => Command, peers: Peers
   if ('command' in peers.c) same(peers.c.library, Number(output(peers.c.command(file)).toString()))
   if ('command' in peers.toolkit) {
     const theirs = Buffer.from(withOrdinarySpaces(output(peers.toolkit.command(file)).toString()))
-    const ours = output(zkops('log', 'dump', '--format', 'toolkit', file))
+    const ours = output(zkops('log', 'dump', '--format', 'toolkit', '--show-secrets', file))
     if (!ours.equals(theirs)) throw new Error('log dump --format toolkit differs from what TxnLogToolkit prints')
   }
 }

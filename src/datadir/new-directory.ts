@@ -12,9 +12,17 @@ import { isKind, systemErrorCode, writeFailure, ZkopsError } from '../support/er
 import { realPathForWrite } from '../support/owner/control.ts'
 import { createFile, makeDirectories, mkdir, removeTree } from '../support/owner/fs.ts'
 import { warn } from '../support/warn.ts'
-import { type Access, searchBitsToMask } from './output-access.ts'
 import { abandonedStaging, discardStaging, foreignEntries, moveUp, newStagingPath } from './staging.ts'
 import { obstacle } from './target-checks.ts'
+
+/** The modes of new files and directories, before the umask. */
+interface Access {
+  readonly file: number
+  readonly directory: number
+}
+
+/** For files with znode values, which no ACL protects any more. */
+export const PRIVATE: Access = { file: 0o600, directory: 0o700 }
 
 type FillFile = (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>
 
@@ -70,8 +78,8 @@ class StagedDirectory implements NewDirectory {
 
     // The staging directory is inside a target that exists, and beside one that does not.
     const targetExists = dirname(this.temporary) === target
-    // An existing directory keeps its mode, so the files themselves must exclude those who cannot enter the sources.
-    this.fileModeMask = targetExists && access !== undefined ? searchBitsToMask(access.directory) : 0o777
+    // An existing directory keeps its mode, so the files themselves must exclude other users.
+    this.fileModeMask = targetExists && access !== undefined ? access.directory : 0o777
   }
 
   write(name: string, fill: FillFile, mode = this.access?.file ?? 0o666): Promise<void> {
@@ -167,13 +175,12 @@ async function syncParent(parent: string, directory: string): Promise<void> {
   })
 }
 
-/** Commits the directory if `fill` succeeds, and discards it otherwise. */
+/** Writes a private directory. Commits it if `fill` succeeds, and discards it otherwise. */
 export async function fillDirectory<T>(
   { output, signal }: { readonly output: string; readonly signal: AbortSignal },
-  access: Access | undefined,
   fill: (directory: NewDirectory) => Promise<T>,
 ): Promise<T> {
-  const directory = await newDirectory(output, access)
+  const directory = await newDirectory(output, PRIVATE)
   try {
     const result = await fill(directory)
     await directory.commit(signal)

@@ -210,7 +210,7 @@ describe('rows', () => {
     expect(await column(`SELECT dataBytes FROM ${redacted} WHERE redacted`)).toContain(SECRET.length)
     const shown = await exported(`${line} --show-secrets`)
     expect(await leaks(shown)).not.toEqual([])
-    expect(statSync(join(cwd, shown.slice(1, -1))).mode & 0o077).toBe(0)
+    expect(statSync(join(cwd, redacted.slice(1, -1))).mode & 0o777).toBe(0o600)
     const sizes = await query(
       `SELECT count(data) AS data, max(dataBytes) > 0 AS sizes FROM ${await exported(`${line} --no-data`)}`,
     )

@@ -1,5 +1,5 @@
 /* Values of known secret znodes in everything that prints values. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -46,6 +46,20 @@ writeFileSync(join(cwd, 'snapshot.0'), snapshot(BASE))
 
 const run = (line: string, input?: string) => zkops(line.split(' '), { cwd, input })
 const inFormats = (line: string) => ['text', 'jsonl', 'csv'].map((format) => `${line} --format ${format}`)
+
+test('the format of TxnLogToolkit shows secrets only on request', async () => {
+  const { stdout } = await run('log dump log.1 --format toolkit')
+  expect(stdout).not.toContain('hunter2')
+  expect(stdout).toContain(`create ${ALICE},(redacted),`)
+  expect(stdout).toContain(`create ${BOB},${QUOTA},`)
+  const shown = await run('log dump log.1 --format toolkit --show-secrets')
+  expect(shown.stdout.match(/hunter2/g)).toHaveLength(4)
+})
+
+test('a file that a shell creates is private', async () => {
+  expect(await run('snapshot shell snapshot.1 --pipes', `cat ${BOB} > value\n`)).toMatchObject({ exitCode: 0 })
+  expect(statSync(join(cwd, 'value')).mode & 0o777).toBe(0o600)
+})
 
 test.each([
   ...inFormats('log dump log.1'),

@@ -84,7 +84,7 @@ export const TXN_DATA = {
 export const LOG_DUMP = {
   format: formatFlag(
     ['jsonl', 'csv', 'toolkit', 'parquet'],
-    'Output format; toolkit matches TxnLogToolkit 3.9 byte for byte, secrets included.',
+    'Output format; toolkit matches TxnLogToolkit 3.9, except for redacted secrets.',
   ),
   ...PARQUET_OUTPUT,
   ...WINDOW,

@@ -41,8 +41,8 @@ export const PARQUET_OUTPUT = {
 
 /** The file to export to; undefined for other formats. Throws `usage` unless both flags or neither are given. */
 export function parquetOutputOf(
-  flags: FlagValues<typeof PARQUET_OUTPUT & typeof SECRETS> & { readonly format: string },
-): { readonly file: string; readonly isPrivate: boolean } | undefined {
+  flags: FlagValues<typeof PARQUET_OUTPUT> & { readonly format: string },
+): { readonly file: string } | undefined {
   const { format, output } = flags
   if (format === 'parquet' && (!output || output === '-')) {
     throw new ZkopsError('usage', '--format parquet requires --output FILE', {
@@ -54,7 +54,7 @@ export function parquetOutputOf(
       hint: 'Add --format parquet. The other formats are written to stdout, which the shell can redirect to a file.',
     })
   }
-  return output === undefined ? undefined : { file: output, isPrivate: flags['show-secrets'] }
+  return output === undefined ? undefined : { file: output }
 }
 
 export const DECODE = Flags.boolean({

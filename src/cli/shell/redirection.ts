@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, constants, fstatSync, fsyncSync, openSync, type Stats, statSync } from 'node:fs'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { realPathForWrite } from '../../support/owner/control.ts'
-import { createFile, PERMISSION_BITS, removeFile, rename } from '../../support/owner/fs.ts'
+import { createFile, ownerOfResult, PERMISSION_BITS, removeFile, rename } from '../../support/owner/fs.ts'
 import { ExitCode } from '../exit-codes.ts'
 import { openSink, type Redirection } from '../terminal/stdout.ts'
 import type { Destination } from './operators.ts'
@@ -16,7 +16,6 @@ export interface OpenRedirection extends Redirection {
 
 /** The output waits in memory while a pager is open. A blocking write would stop the pings, and expire the session. */
 const MAX_PENDING_BYTES = 256 << 20
-const NEW_FILE_MODE = 0o666
 
 /** `signal` ends a program together with the shell. Throws `stopped.output` and `refused.link`. */
 export async function openRedirection(destination: Destination, signal: AbortSignal): Promise<OpenRedirection> {
@@ -83,10 +82,13 @@ function toOpenFile(descriptor: number): OpenRedirection {
   }
 }
 
-/** An existing file is replaced only by a complete output. An incomplete one is kept beside it. */
+/**
+ * A new file has mode 0600, because the output may have values. An existing file keeps its mode, and is replaced only
+ * by a complete output. An incomplete one is kept beside it.
+ */
 async function toNewFile(path: string, replaced?: Stats): Promise<OpenRedirection> {
   const newPath = replaced === undefined ? path : `${path}.${Date.now()}.partial`
-  const handle = await createFile(newPath, replaced === undefined ? NEW_FILE_MODE : 0o600, replaced)
+  const handle = await createFile(newPath, 0o600, replaced ?? ownerOfResult(0o600))
 
   async function finish(isComplete: boolean): Promise<number> {
     const isEmpty = fstatSync(handle.fd).size === 0

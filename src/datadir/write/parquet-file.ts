@@ -1,4 +1,4 @@
-/* Writes a Parquet export file. It is renamed to its final name only when it is complete and synced. */
+/* Writes a Parquet export file with mode 0600. It is renamed to its final name only when it is complete and synced. */
 
 import { rmSync } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
@@ -16,8 +16,6 @@ export interface ParquetFileOptions {
   readonly file: string
   /** The version of zkops. */
   readonly version: string
-  /** Makes the file readable only by its owner. */
-  readonly isPrivate: boolean
 }
 
 const CREATED_BY = 'zkops version '
@@ -29,7 +27,7 @@ const TAIL_BYTES = 512
  * `refused.target-exists`, `refused.server-directory`, `stopped.output` and what `fill` throws.
  */
 export async function writeParquetFile<T>(
-  { file, version, isPrivate }: ParquetFileOptions,
+  { file, version }: ParquetFileOptions,
   fill: (output: ParquetOutput) => Promise<T>,
 ): Promise<T> {
   const fail = (error: unknown): never => {
@@ -42,8 +40,7 @@ export async function writeParquetFile<T>(
   const temporary = join(dirname(target), `.${basename(target)}.${process.pid}.zkops-new`)
   // An exit handler cannot wait for the owner. No file elsewhere has this name, so a link cannot misdirect the removal.
   const discard = (): void => rmSync(temporary, { force: true })
-  const mode = isPrivate ? 0o600 : 0o666
-  const handle = await createFile(temporary, mode, ownerOfResult(mode)).catch(fail)
+  const handle = await createFile(temporary, 0o600, ownerOfResult(0o600)).catch(fail)
   process.once('exit', discard)
   const withWriteErrors = (write: (group: RowGroup) => void) => (group: RowGroup) => {
     try {

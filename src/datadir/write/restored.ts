@@ -8,7 +8,6 @@ import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { PlannedDirectory } from '../directory-change.ts'
 import { fillDirectory, type NewDirectory } from '../new-directory.ts'
-import { accessOf } from '../output-access.ts'
 import type { VerifySnapshotResult } from '../read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../read/read-snapshot.ts'
 import { compressPieces } from './compress.ts'
@@ -32,8 +31,6 @@ interface OtherFile {
 interface WriteOptions extends ReadSnapshotOptions {
   readonly output: string
   readonly compression?: Compression
-  /** The files whose permissions limit those of the output (default: the sources of the content). */
-  readonly accessFrom?: readonly string[]
 }
 
 /** Describes what `writeRestored` writes. */
@@ -50,14 +47,14 @@ export function plannedRestore(
   return { output, sizes, isCompressed: compression !== 'none' }
 }
 
-/** The output is no more accessible than the source files. Throws `input.*`, `refused.*` and `stopped.*`. */
+/** Throws `input.*`, `refused.*` and `stopped.*`. */
 export async function writeRestored(
   { content, name }: { readonly content: SnapshotContent; readonly name: string },
   directories: readonly DataDirectory[],
   options: WriteOptions,
 ): Promise<readonly Check[]> {
   const { signal } = options
-  return fillDirectory(options, accessOf(options.accessFrom ?? content.sources), async (output) => {
+  return fillDirectory(options, async (output) => {
     const [snapshotPath, ...copyPaths] = directories.map(({ subdirectory }) => join(subdirectory, 'version-2', name))
     const checks = await writeSnapshot(output, snapshotPath!, content, options)
     for (const copy of copyPaths) await copySnapshot(output, snapshotPath!, copy, signal)

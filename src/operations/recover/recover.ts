@@ -108,10 +108,7 @@ async function writeAndVerify(
   let writeChecks: readonly Check[]
   try {
     const content = await withMembership(tree.content, members, temporary.directory)
-    writeChecks = await writeRestored({ ...tree, content }, directories, {
-      ...options,
-      accessFrom: tree.content.sources,
-    })
+    writeChecks = await writeRestored({ ...tree, content }, directories, options)
   } finally {
     await temporary.remove()
   }

@@ -87,7 +87,7 @@ export function dumpRenderer(options: DumpRenderOptions, write: WriteBytes): Dum
       return { records: writer(form) }
     }
     case 'toolkit':
-      return toolkitRenderer(write)
+      return toolkitRenderer(write, options)
   }
 }
 

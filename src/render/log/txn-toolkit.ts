@@ -7,20 +7,28 @@
  *     ],false,1
  *     EOF reached after 2 txns.
  *
- * Dates match a JVM up to 19 with an English locale, in the local time zone. Like the tool, this stops at an
- * undecodable record, and prints as much of a record as the tool does before it detects a bad end-of-record marker.
+ * Known secrets are redacted unless they are asked for. Dates match a JVM up to 19 with an English locale, in the
+ * local time zone. Like the tool, this stops at an undecodable record, and prints as much of a record as the tool does
+ * before it detects a bad end-of-record marker.
  */
+
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import { logEndsLikeFile } from '../../formats/txnlog/tail.ts'
-import type { Acl, AclList, Text, TxnBody } from '../../formats/txnlog/types.ts'
+import type { Acl, AclList, SubTxn, Text, TxnBody } from '../../formats/txnlog/types.ts'
 import type { DumpBatch, DumpEnd } from '../../operations/log/dump.ts'
 import { javaDate } from '../common/java-date.ts'
 import { javaText } from '../common/java-text.ts'
+import { isRedacted, isRedactedBody, type Redaction } from '../common/redaction.ts'
 import { lineWriter, type WriteBytes } from './fast-lines.ts'
 
+const REDACTED = '(redacted)'
+
 /** Prints batches of records, and the closing line of each log. */
-export function toolkitRenderer(write: WriteBytes): {
+export function toolkitRenderer(
+  write: WriteBytes,
+  redaction: Redaction,
+): {
   records(batch: DumpBatch): void
   end(part: DumpEnd): void
 } {
@@ -32,16 +40,18 @@ export function toolkitRenderer(write: WriteBytes): {
     count = 0
     write(`ZooKeeper Transactional Log File with dbid ${header.dbId} txnlog format version ${header.version}\n`)
   }
+  const line = (batch: DumpBatch, row: number): string => toolkitLine(batch, row, redaction)
   const writeLines = lineWriter(
-    { format: 'toolkit', data: 1, second: (seconds) => javaDate(seconds * 1000), line: toolkitLine },
+    { format: 'toolkit', data: 1, second: (seconds) => javaDate(seconds * 1000), line },
     write,
+    !redaction.showSecrets,
   )
   return {
     records(batch) {
       beginLog(batch.log, batch.header)
       count += batch.count
       // A flawed record is alone in its batch. It is printed twice: with the error, and then as usual.
-      if (batch.flaw?.checksum) write(`CRC ERROR - ${toolkitLine(batch, 0)}`)
+      if (batch.flaw?.checksum) write(`CRC ERROR - ${line(batch, 0)}`)
       writeLines(batch)
     },
     end({ log, end }) {
@@ -53,11 +63,11 @@ export function toolkitRenderer(write: WriteBytes): {
 }
 
 /** Formats one transaction, including its newline. */
-function toolkitLine(batch: DumpBatch, row: number): string {
+function toolkitLine(batch: DumpBatch, row: number, redaction: Redaction): string {
   const { header, body } = txnAt(batch, row)
   const hex = (value: bigint) => BigInt.asUintN(64, value).toString(16)
   const ids = `session 0x${hex(header.session)} cxid 0x${hex(BigInt(header.cxid))} zxid 0x${hex(header.zxid)}`
-  const line = `${javaDate(Number(header.timeMs))} ${ids} ${typeName(header.type)} ${bodyText(body)}`
+  const line = `${javaDate(Number(header.timeMs))} ${ids} ${typeName(header.type)} ${bodyText(body, redaction)}`
   return line.endsWith('\n') ? line : `${line}\n`
 }
 
@@ -66,18 +76,20 @@ function typeName(type: number): string {
   return opName(type) ?? `unknown ${type}`
 }
 
-function bodyText(body: TxnBody): string {
+function bodyText(body: TxnBody, redaction: Redaction): string {
+  const valueText = ({ path, data }: { path: Text; data: Uint8Array | null }): string =>
+    isRedacted(path, data, redaction) ? REDACTED : dataText(data)
   switch (body.kind) {
     case 'create':
-      return `${pathText(body.path)},${dataText(body.data)},${aclList(body.acl)},${body.ephemeral},${body.parentCversion ?? -1}`
+      return `${pathText(body.path)},${valueText(body)},${aclList(body.acl)},${body.ephemeral},${body.parentCversion ?? -1}`
     case 'createContainer':
-      return `${pathText(body.path)},${dataText(body.data)},${aclList(body.acl)},${body.parentCversion}`
+      return `${pathText(body.path)},${valueText(body)},${aclList(body.acl)},${body.parentCversion}`
     case 'createTTL':
-      return `${pathText(body.path)},${dataText(body.data)},${aclList(body.acl)},${body.parentCversion},${body.ttlMs}`
+      return `${pathText(body.path)},${valueText(body)},${aclList(body.acl)},${body.parentCversion},${body.ttlMs}`
     case 'setData':
-      return `${pathText(body.path)},${dataText(body.data)},${body.version}`
+      return `${pathText(body.path)},${valueText(body)},${body.version}`
     case 'multi':
-      return (body.ops ?? []).map(({ type, data }) => `${typeName(type)}:${dataText(data)}`).join(';')
+      return (body.ops ?? []).map((op) => operationText(op, redaction)).join(';')
     case 'delete':
       return quoted(body.path)
     case 'setACL':
@@ -92,6 +104,12 @@ function bodyText(body: TxnBody): string {
     case 'unknown':
       return ''
   }
+}
+
+/** The tool prints the serialized body of each operation of a multi, so a secret hides the path too. */
+function operationText({ type, data }: SubTxn, redaction: Redaction): string {
+  const isSecret = data !== null && isRedactedBody(data, redaction)
+  return `${typeName(type)}:${isSecret ? REDACTED : dataText(data)}`
 }
 
 function pathText(bytes: Text): string {

@@ -14,25 +14,20 @@ describe.each([
   'recover apply data --server 11=zk11 12=zk12 13=zk13 --confirm out',
   'log chop data --to-zxid 0x200000020',
 ])('%s', (command) => {
-  test.each([
-    ['644', '755'],
-    ['600', '755'],
-    ['644', '750'],
-  ])('files with mode %s in a dataDir with mode %s give the same modes', async (fileMode, directoryMode) => {
+  test('writes private files, although everyone may read its sources', async () => {
     const cwd = scratchDirectory()
     const data = copyMerged(MEMBER, join(cwd, 'data'))
     cpSync(join(FIXTURES, MEMBER, 'data/myid'), join(data, 'myid'))
-    for (const name of readdirSync(join(data, 'version-2'))) chmodSync(join(data, 'version-2', name), fileMode)
+    for (const name of readdirSync(join(data, 'version-2'))) chmodSync(join(data, 'version-2', name), 0o644)
     chmodSync(join(data, 'version-2'), 0o755)
-    chmodSync(data, directoryMode)
+    chmodSync(data, 0o755)
     backdate(data)
     const result = await zkops([...command.split(' '), '--output', 'out', '--execute'], { cwd })
     expect(result).toMatchObject({ exitCode: 0 })
     const modeOf = (name: string): number => statSync(join(cwd, 'out', name)).mode & 0o777
-    const masked = (mode: string): number => Number.parseInt(mode, 8) & ~process.umask()
     const names = readdirSync(join(cwd, 'out'), { recursive: true, encoding: 'utf8' })
     const written = names.filter((name) => /(snapshot|log)\.\w+$/.test(name))
-    expect(new Set(written.map(modeOf))).toEqual(new Set([masked(fileMode)]))
-    expect(modeOf('.')).toBe(masked(directoryMode))
+    expect(new Set(written.map(modeOf))).toEqual(new Set([0o600]))
+    expect(modeOf('.')).toBe(0o700)
   })
 })

@@ -63,7 +63,7 @@ describe('a filtered dump equals the full dump filtered afterwards', () => {
     line.type === 'error' || ((line.ops as { type: string }[]) ?? []).some(({ type }) => type === 'error')
   test.each<[string[], (line: Line, all: readonly Line[]) => boolean]>([
     [['--from-zxid', '0x20'], ({ zxid }) => BigInt(zxid) >= 0x20n],
-    [['--to-zxid', '48'], ({ zxid }) => BigInt(zxid) <= 48n],
+    [['--to-zxid', '0x30'], ({ zxid }) => BigInt(zxid) <= 48n],
     [['--from-zxid', '0x10', '--to-zxid', '0x1f'], ({ zxid }) => BigInt(zxid) >= 16n && BigInt(zxid) < 32n],
     [['--path', '/app/data/*'], (line) => opPaths(line).some((path) => /^\/app\/data\/[^/]*$/.test(path))],
     [['--path', '/app/multi/**'], (line) => opPaths(line).some((path) => path.startsWith('/app/multi/'))],

@@ -23,7 +23,7 @@ async function toolkit(logs: readonly string[], timeZone = 'UTC'): Promise<strin
 }
 
 async function ours(file: string, options: CliOptions = {}): Promise<string> {
-  return (await zkops(['log', 'dump', '--format', 'toolkit', file], options)).stdout
+  return (await zkops(['log', 'dump', '--format', 'toolkit', '--show-secrets', file], options)).stdout
 }
 
 const written = (name: string, content: Uint8Array): string => {

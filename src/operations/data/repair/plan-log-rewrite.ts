@@ -106,7 +106,7 @@ function stageCopies(
 ): RepairPlan['stageChanges'] {
   return async (stagingDir) => {
     const output = join(stagingDir, 'logs')
-    await fillDirectory({ output, signal }, undefined, (directory) => writePieces(drafts, directory, signal))
+    await fillDirectory({ output, signal }, (directory) => writePieces(drafts, directory, signal))
     const names = drafts.map(({ name }) => name)
     return replacementChanges(logs, names, output, logDirectory)
   }

@@ -6,7 +6,6 @@
 import { join } from 'node:path'
 import { directoryChange } from '../../../datadir/directory-change.ts'
 import { fillDirectory, type NewDirectory } from '../../../datadir/new-directory.ts'
-import { accessOf } from '../../../datadir/output-access.ts'
 import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
@@ -64,9 +63,7 @@ export async function writeDrafts(
   otherFiles: readonly FileDraft[],
   options: WriteOptions,
 ): Promise<readonly Check[]> {
-  const pieces = [...logs, ...otherFiles].flatMap((draft) => draft.pieces)
-  const sources = pieces.filter((piece) => piece.kind === 'range').map(({ file }) => file)
-  return fillDirectory(options, accessOf([...new Set(sources)]), async (directory) => {
+  return fillDirectory(options, async (directory) => {
     await writePieces(logs, directory, options.signal)
     await writePieces(otherFiles, directory, options.signal)
     return [await verifyDrafts(logs, directory.temporary, options)]

@@ -99,7 +99,7 @@ async function openIntactSnapshot(options: ConvertOptions): Promise<IntactSnapsh
 
 /** Reads the snapshot again, and decides the content, format and name of the output. */
 async function prepareConversion(
-  { snapshot, logs, original }: IntactSnapshot,
+  { snapshot, original }: IntactSnapshot,
   selection: Selection,
   targetMinor: number | undefined,
   options: ConvertOptions,
@@ -110,7 +110,7 @@ async function prepareConversion(
   const blocks = blockPlan({ original, block: counts.block, minor: targetMinor, omitsZnodes: counts.removed > 0 })
   const name = makeSnapshotName(zxid, SUFFIX[compression])
   const keptSessions = selection.dropSessions ? 0 : original.sessions
-  return { snapshot, logs, selection, counts, blocks, compression, name, zxid, keptSessions }
+  return { snapshot, selection, counts, blocks, compression, name, zxid, keptSessions }
 }
 
 function conversionPlan(

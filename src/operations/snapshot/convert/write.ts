@@ -2,7 +2,6 @@
 
 import { join } from 'node:path'
 import { fillDirectory } from '../../../datadir/new-directory.ts'
-import { accessOf } from '../../../datadir/output-access.ts'
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadableSnapshot, ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { compressPieces } from '../../../datadir/write/compress.ts'
@@ -17,8 +16,6 @@ import type { Selection } from './selection.ts'
 /** What is read, and what the output must contain. */
 export interface Conversion {
   readonly snapshot: ReadableSnapshot
-  /** The logs that were replayed after the snapshot. */
-  readonly logs: readonly string[]
   readonly selection: Selection
   readonly counts: SelectionCounts
   /** The blocks that follow the znodes, such as the digest. */
@@ -34,9 +31,9 @@ export async function writeConverted(
   conversion: Conversion,
   options: ReadSnapshotOptions & { readonly output: string },
 ): Promise<readonly Check[]> {
-  const { snapshot, logs, selection, counts, blocks, compression, name } = conversion
+  const { snapshot, selection, counts, blocks, compression, name } = conversion
   const pieces = convertedBytes(snapshot, selection, (digest) => blocksOf(blocks, counts.block, digest), options)
-  return fillDirectory(options, accessOf([snapshot.file, ...logs]), async (directory) => {
+  return fillDirectory(options, async (directory) => {
     await directory.write(name, async (write) => {
       for await (const piece of compressPieces(pieces, compression)) await write(piece)
     })

@@ -2,7 +2,6 @@
 
 import { join } from 'node:path'
 import { fillDirectory } from '../../../datadir/new-directory.ts'
-import { accessOf } from '../../../datadir/output-access.ts'
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import type { MemberTextFile } from '../../../datadir/write/member-texts.ts'
@@ -32,7 +31,7 @@ export interface WriteOptions extends ReadSnapshotOptions {
 export async function writeSalvaged(draft: SalvageDraft, options: WriteOptions): Promise<readonly Check[]> {
   const { content, name, texts, quarantined, orphans } = draft
   const { output, signal, progress } = options
-  return fillDirectory(options, accessOf([content.snapshot.file]), async (directory) => {
+  return fillDirectory(options, async (directory) => {
     const snapshot = join('version-2', name)
     progress.start(join(output, snapshot), undefined, 'bytes')
     let bytes = 0

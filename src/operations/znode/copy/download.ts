@@ -72,7 +72,7 @@ function downloadPlan(connection: Connection, source: Location, subtree: Spooled
   const undo = isFile ? call('rm', file) : directoryUndo(file)
   const base = { ensemble: targetName(connection.target), path: source.path, chroot: connection.chroot, sha256 }
   const steps = [reversibleStep('write', file, `${plural(znodes, 'znode')}, ${bytes} B of data`)]
-  const lostAclsNote = `Files do not keep the ACL of ${tallyText(restricted)}, so only this user may read the copy. "zkops znode export" keeps ACLs.`
+  const lostAclsNote = `Files do not keep the ACL of ${tallyText(restricted)}. "zkops znode export" keeps ACLs.`
   return withNotes(
     makePlan({ kind: KIND, base, steps, loses: LOSES_NOTHING, undo }),
     restricted.count > 0 ? [lostAclsNote] : [],

@@ -5,8 +5,7 @@ import { lstatSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { jsonItems } from '../../../change/znodes/spool.ts'
-import { fillDirectory } from '../../../datadir/new-directory.ts'
-import type { Access } from '../../../datadir/output-access.ts'
+import { fillDirectory, PRIVATE } from '../../../datadir/new-directory.ts'
 import { newStagingPath } from '../../../datadir/staging.ts'
 import { targetRefusal as directoryRefusal } from '../../../datadir/target-checks.ts'
 import { writeError } from '../../../io/replace-file.ts'
@@ -25,9 +24,6 @@ const ZNODES_PER_TURN = 1024
 /** PATH_MAX of Linux, which includes the final zero byte. */
 const MAX_PATH_BYTES = 4096
 
-const OPEN: Access = { directory: 0o777, file: 0o666 }
-const PRIVATE: Access = { directory: 0o700, file: 0o600 }
-
 /** No local data is replaced, so that deleting the copy undoes it. Throws `refused.link`. */
 export async function targetRefusal(
   file: string,
@@ -44,20 +40,19 @@ export async function targetRefusal(
 }
 
 export async function installFiles(subtree: SpooledSubtree, file: string, signal: AbortSignal): Promise<void> {
-  const access = subtree.restricted.count + subtree.secrets.count > 0 ? PRIVATE : OPEN
-  if (subtree.isFile) return installFile(subtree, file, access)
-  await fillDirectory({ output: file, signal }, access, async ({ temporary }) => {
-    await writeFiles(subtree, temporary, access, signal).catch((error) => Promise.reject(downloadError(error, file)))
+  if (subtree.isFile) return installFile(subtree, file)
+  await fillDirectory({ output: file, signal }, async ({ temporary }) => {
+    await writeFiles(subtree, temporary, signal).catch((error) => Promise.reject(downloadError(error, file)))
     verifyFiles(subtree, temporary, file)
   })
 }
 
-async function installFile(subtree: SpooledSubtree, file: string, access: Access): Promise<void> {
+async function installFile(subtree: SpooledSubtree, file: string): Promise<void> {
   const copy = join(dirname(file), `.zkops-new-${randomBytes(4).toString('hex')}`)
   const [znode] = jsonItems<SpooledZnode>(subtree.spool)
   try {
     await makeDirectories(dirname(file))
-    const handle = await createFile(copy, access.file, ownerOfResult(access.file))
+    const handle = await createFile(copy, PRIVATE.file, ownerOfResult(PRIVATE.file))
     await handle.writeFile(znode![1]!, 'base64').finally(() => handle.close())
     verifyFiles(subtree, copy, file)
     throwIfRefused(await targetRefusal(file, subtree))
@@ -84,19 +79,14 @@ function verifyFiles(subtree: SpooledSubtree, copy: string, file: string): void 
 }
 
 /** A leaf with a value becomes a file. Any other znode becomes a directory, with its value, if any, in VALUE_FILE. */
-async function writeFiles(
-  { spool }: SpooledSubtree,
-  directory: string,
-  access: Access,
-  signal: AbortSignal,
-): Promise<void> {
+async function writeFiles({ spool }: SpooledSubtree, directory: string, signal: AbortSignal): Promise<void> {
   const write = (root: string, [path, value]: SpooledZnode, next: SpooledZnode | undefined): void => {
     const file = join(root, relativeFileOf(path)!)
     // In tree order, the next znode shows whether a znode has children.
     const hasChildren = next !== undefined && parentPath(next[0]) === path
-    if (path !== '/' && (hasChildren || value === null)) mkdirSync(file, access.directory)
+    if (path !== '/' && (hasChildren || value === null)) mkdirSync(file, PRIVATE.directory)
     if (value === null) return
-    const options = { encoding: 'base64', flag: 'wx', mode: access.file } as const
+    const options = { encoding: 'base64', flag: 'wx', mode: PRIVATE.file } as const
     writeFileSync(hasChildren ? join(file, VALUE_FILE) : file, value, options)
   }
 
