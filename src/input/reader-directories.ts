@@ -1,6 +1,6 @@
 /*
- * Chooses the directories for commands that only read logs or the tree. Unlike directories.ts, this accepts a path
- * inside a backup repository, with a warning. It also warns if the current logs may be in another directory.
+ * Chooses the directories for commands that only read logs or the tree. Unlike directories.ts, this accepts an unknown
+ * dataLogDir, unless another directory has newer logs.
  */
 
 import { resolve } from 'node:path'
@@ -9,6 +9,9 @@ import type { DataInput } from '../datadir/resolve/input.ts'
 import { type Layout, type LayoutOptions, resolveLayout } from '../datadir/resolve/layout.ts'
 import { pairOf } from '../datadir/resolve/pairs.ts'
 import { storeAt } from '../datadir/resolve/stores.ts'
+import { maxOf } from '../support/bigint.ts'
+import { ZkopsError } from '../support/errors.ts'
+import { quoted } from '../support/shell-words.ts'
 import { warn } from '../support/warn.ts'
 import { enclosingRepository, singleLayout } from './directories.ts'
 
@@ -34,25 +37,40 @@ export function treeDirectories(
   const { directory } = options
   const layout = singleLayout(resolveLayout(options))
   const { dataDir, dataLogDir, snapshots, logs } = layout
-  warnOfOtherLogs(layout)
-  const repository = enclosingRepository(snapshots)
-  if (repository !== undefined) {
-    warn(`${dataDir.value} is inside a backup repository and may contain uncommitted transactions. Pass ${repository}.`)
-  }
+  refuseOutdatedLogs(layout)
+  refuseRepositoryPart(dataDir.value, snapshots)
   const namesDataDir = directory !== undefined && resolve(rootOf(directory)) === resolve(dataDir.value)
   const dataPath = namesDataDir ? directory : dataDir.value
   return { location: dataPath, logDir: logs === snapshots ? undefined : (options.logDir ?? dataLogDir.value), layout }
 }
 
-/** Warns if a directory has both snapshots and logs, but may still have a separate dataLogDir. */
+/** Throws `refused.unknown-fact` if a directory has both snapshots and logs, but its current logs may be elsewhere. */
 export function checkForOtherLogs(directory: string): void {
-  if (pairOf(storeAt(directory)).candidates.length > 0) warnOfOtherLogs(resolveLayout({ directory }))
+  if (pairOf(storeAt(directory)).candidates.length > 0) refuseOutdatedLogs(resolveLayout({ directory }))
 }
 
-function warnOfOtherLogs({ unknowns: [unknown], candidates, snapshots }: Layout): void {
-  if (unknown?.fact !== 'dataLogDir') return
-  // The logs beside the snapshots may be left over from before one of the candidates became the dataLogDir.
-  const mayReadOldLogs = candidates.length > 0 && storeAt(snapshots).logs.length > 0
-  if (!mayReadOldLogs) return
-  warn(`the dataLogDir is unknown: ${unknown.why}. ${unknown.hint}`)
+/** The logs beside the snapshots may be left over from before one of the candidates became the dataLogDir. */
+function refuseOutdatedLogs({ unknowns, candidates, snapshots }: Layout): void {
+  if (unknowns[0]?.fact !== 'dataLogDir') return
+  const { logs } = storeAt(snapshots)
+  if (logs.length === 0) return
+  const newestZxid = logs.reduce(maxOf)
+  const hasNewerLogs = candidates.some((candidate) => storeAt(candidate).logs.some((zxid) => zxid > newestZxid))
+  if (!hasNewerLogs) return
+  const { why, hint } = unknowns[0]
+  throw new ZkopsError('refused.unknown-fact', `the dataLogDir is unknown: ${why}`, { hint })
+}
+
+/** Only the manifests say which of the stored transactions were committed. Throws `input.repository`. */
+function refuseRepositoryPart(path: string, snapshots: string): void {
+  const repository = enclosingRepository(snapshots)
+  if (repository === undefined) return
+  throw new ZkopsError(
+    'input.repository',
+    `${path} is inside a backup repository, and may have discarded transactions`,
+    {
+      file: repository,
+      hint: `Pass ${quoted(repository)} instead.`,
+    },
+  )
 }

@@ -74,7 +74,7 @@ test('a compressed log that the start does not open is not an error', async () =
   expect(withCode(result, 'log.stray-copy')).toMatchObject([{ severity: 'warning' }])
 })
 
-test('readers warn, like the doctor, of an old log in dataDir next to a directory of logs', {
+test('readers refuse an old log in dataDir next to a directory of newer logs', {
   tags: ['slow'],
 }, async () => {
   const root = isolatedCopy(join(FIXTURES, '3.8.6/standalone'))
@@ -82,6 +82,9 @@ test('readers warn, like the doctor, of an old log in dataDir next to a director
   const data = join(root, 'data')
   expect((await doctor(data)).unknowns).toMatchObject([{ fact: 'dataLogDir' }])
   for (const command of ['log verify', 'snapshot show']) {
-    expect((await zkops([...command.split(' '), data])).stderr, command).toContain('the dataLogDir is unknown')
+    const args = [...command.split(' '), data]
+    const stderr = expect.stringContaining('the dataLogDir is unknown')
+    expect(await zkops(args), command).toMatchObject({ exitCode: 5, stdout: '', stderr })
+    expect((await zkops([...args, '--log-dir', data])).exitCode, command).toBeLessThan(2)
   }
 })
