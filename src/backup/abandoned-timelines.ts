@@ -9,6 +9,7 @@ import { isRollback } from './legacy/successions.ts'
 import { endOf, liveTimelines, validSuccessions } from './live-timelines.ts'
 import type { AbandonedTimeline } from './status.ts'
 import { lastSharedZxid } from './timeline-ancestry.ts'
+import { undecidedWrites } from './undecided-writes.ts'
 
 /** Retiring a timeline acknowledges the loss, and so does deploying a restore of it. */
 export function abandonedTimelines(catalog: Catalog): AbandonedTimeline[] {
@@ -33,9 +34,14 @@ export function abandonedTimelines(catalog: Catalog): AbandonedTimeline[] {
   })
 }
 
+/** All writes that are kept until the operator retires them. */
+export function unretiredWrites(catalog: Catalog): AbandonedTimeline[] {
+  return [...abandonedTimelines(catalog), ...undecidedWrites(catalog)]
+}
+
 export function abandonedTimelineFindings(abandoned: readonly AbandonedTimeline[]): Finding[] {
   return abandoned.map((lost) =>
-    backupFinding('backup.rolled-back', 'warning', abandonedText(lost), {
+    backupFinding(lost.undecided ? 'backup.undecided' : 'backup.rolled-back', 'warning', abandonedText(lost), {
       evidence: { ...lost },
       remedy: acknowledgeText(lost),
     }),

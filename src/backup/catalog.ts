@@ -12,7 +12,7 @@ import { isCode, type ZkopsError } from '../support/errors.ts'
 import { getOrInsert } from '../support/group.ts'
 import { limitHeapGrowth } from '../support/heap-growth.ts'
 import { mapConcurrent } from '../support/pool.ts'
-import { type Facts, mergeFacts } from './facts.ts'
+import { type Facts, mergeFacts, mergeStates } from './facts.ts'
 import {
   DATA_KEY,
   type Decode,
@@ -142,14 +142,7 @@ export class Catalog {
   state(timeline: number): TimelineState {
     let mergedState: TimelineState = { timeline, acceptedEpoch: 0, floorZxid: 0n, closed: false }
     for (const { states } of this.manifests.values()) {
-      for (const { acceptedEpoch, floorZxid, closed } of states.filter((state) => state.timeline === timeline)) {
-        mergedState = {
-          timeline,
-          acceptedEpoch: Math.max(mergedState.acceptedEpoch, acceptedEpoch),
-          floorZxid: maxOf(mergedState.floorZxid, floorZxid),
-          closed: mergedState.closed || closed,
-        }
-      }
+      for (const state of states) if (state.timeline === timeline) mergedState = mergeStates(mergedState, state)
     }
     return mergedState
   }

@@ -1,6 +1,7 @@
 /* Merges the member, timeline and replay records of manifests. The result does not depend on their order. */
 import { epochOf } from '../formats/zxid.ts'
-import type { Manifest, Succession } from './format.ts'
+import { maxOf } from '../support/bigint.ts'
+import type { Manifest, Succession, TimelineState } from './format.ts'
 
 export type Facts = Required<Pick<Manifest, 'positions' | 'successions' | 'replays'>>
 
@@ -22,6 +23,18 @@ export function mergeFacts(manifests: Iterable<Partial<Facts>>): Facts {
       ({ timeline, fromZxid, failed }) => `${timeline} ${fromZxid} ${failed}`,
       (a, b) => a.toZxid > b.toZxid,
     ),
+  }
+}
+
+/** Both are states of one timeline. */
+export function mergeStates(a: TimelineState, b: TimelineState): TimelineState {
+  const retiredZxid = maxOf(a.retiredZxid ?? 0n, b.retiredZxid ?? 0n)
+  return {
+    timeline: a.timeline,
+    acceptedEpoch: Math.max(a.acceptedEpoch, b.acceptedEpoch),
+    floorZxid: maxOf(a.floorZxid, b.floorZxid),
+    closed: a.closed || b.closed,
+    ...(retiredZxid > 0n && { retiredZxid }),
   }
 }
 

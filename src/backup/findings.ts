@@ -63,9 +63,11 @@ export const BACKUP_FINDINGS = {
   },
   'backup.undecided': {
     summary: 'Archived proposals may have been discarded by the ensemble.',
-    cause: 'A later epoch exists, but no backup shows the zxid that its leader continued from.',
+    cause:
+      'A later epoch exists, but no backup shows the zxid that its leader continued from. A snapshot sync leaves this state, and so does a rollback that has lost these writes.',
     evidence: 'The undecided zxid range.',
-    remedy: 'Back up a member that has the logs of both epochs with "zkops backup create --member ID".',
+    remedy:
+      'Back up a member that has the logs of both epochs with "zkops backup create --member ID". Otherwise, the writes do not expire until you pass their timeline to "zkops backup expire --retire-timeline ID".',
     source,
   },
   'backup.unconfirmed': {

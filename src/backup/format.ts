@@ -132,6 +132,8 @@ export interface TimelineState {
   readonly floorZxid: bigint
   /** The whole timeline is expired. */
   readonly closed: boolean
+  /** The operator has given up the undecided writes up to this zxid. */
+  readonly retiredZxid?: bigint
 }
 
 /** The position that a member had reached when it was backed up. */
@@ -142,6 +144,8 @@ export interface Position {
   /** The member's myid, and the number of voters in its configuration. */
   readonly id?: number | undefined
   readonly voters?: number | undefined
+  /** The member's host and those in its server list, as far as they are known and lasting. */
+  readonly hosts?: readonly string[] | undefined
   /** The epoch that the member had joined. */
   readonly epoch: number
   readonly zxid: bigint

@@ -12,6 +12,9 @@ import { countTransactions, type Span, subtractSpans, union } from './spans.ts'
 
 /** The default globalOutstandingLimit. An election cannot be expected to discard more proposals than that. */
 const MAX_IN_FLIGHT = 1000
+const RETIRABLE_CODES = ['backup.undecided', 'backup.discarded']
+
+export const exceedsElection = (discarded: Span): boolean => countTransactions([discarded]) > MAX_IN_FLIGHT
 
 /** The points strictly between the two zxids cannot be restored. */
 export interface Gap {
@@ -36,9 +39,12 @@ export function timelineFindings(
   timeline: number,
   history: History = catalog.history(timeline),
 ): Finding[] {
+  const { retiredZxid = 0n } = catalog.state(timeline)
+  const noteIfRetired = (finding: Finding): Finding =>
+    RETIRABLE_CODES.includes(finding.code) && finding.zxid! <= retiredZxid ? { ...finding, severity: 'info' } : finding
   return [
     ...rollbackFindings(catalog, timeline),
-    ...historyFindings(history, discardedOf(catalog, timeline, history)),
+    ...historyFindings(history, discardedOf(catalog, timeline, history)).map(noteIfRetired),
     ...replayFindings(catalog, timeline),
   ]
 }
@@ -56,7 +62,7 @@ export function historyFindings(history: History, discarded: readonly Span[] = h
     }),
     ...discarded.map((span) => {
       const message = `the ensemble discarded the archived proposals ${spanText(span)}`
-      const severity = countTransactions([span]) > MAX_IN_FLIGHT ? 'warning' : 'info'
+      const severity = exceedsElection(span) ? 'warning' : 'info'
       return backupFinding('backup.discarded', severity, message, { zxid: span.fromZxid, evidence: { ...span } })
     }),
     ...unrestorableFinding(history, 'error'),

@@ -1,5 +1,6 @@
 /* Opens a backup repository, checks its recipients, and provides the decryption of its objects. */
 
+import { resolve } from 'node:path'
 import type { InventoryBackup } from '../config/inventory/inventory.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { quoted } from '../support/shell-words.ts'
@@ -9,6 +10,7 @@ import type { RepositoryDocument } from './format.ts'
 import { openRoot, ROOT_KEY, type WriteAccess } from './root-document.ts'
 import type { ObjectStore } from './store/object-store.ts'
 import { openStore } from './store/open.ts'
+import { isS3Url } from './store/s3-location.ts'
 
 export interface Repository extends RepositoryDocument {
   readonly store: ObjectStore
@@ -56,8 +58,11 @@ async function openRepository(
   const requestedRecipients = [...new Set(settings.recipients?.map((recipient) => recipient.trim()))].sort()
   // Building an encryptor validates the recipients before anything is written.
   if (write && requestedRecipients.length > 0) await encryptor(requestedRecipients)
+  if (create) await requireMounted(settings)
   const root = await openRoot(store, requestedRecipients, { write, create })
   if (root === undefined) throw noRepositoryError(store, settings, write)
+  // An earlier release may have created a repository on the disk below the mount point.
+  if (write && !create) await requireMounted(settings)
 
   const { id, createdMs, recipients } = root.document
   if (write) requireSameRecipients(store, recipients, requestedRecipients)
@@ -73,6 +78,16 @@ async function openRepository(
     isNew: root.isNew,
     decryption: createLazyDecryption(store, recipients, settings),
   }
+}
+
+async function requireMounted({ repo }: InventoryBackup): Promise<void> {
+  if (isS3Url(repo)) return
+  const { unmountedAbove } = await import('../datadir/access/local-files.ts')
+  const mountPoint = unmountedAbove(resolve(repo))
+  if (mountPoint === undefined) return
+  throw new ZkopsError('refused.unmounted', `cannot write to ${repo}: its volume ${mountPoint} is not mounted`, {
+    hint: `If that volume is gone for good, remove it from /etc/fstab. Otherwise run as root: mount ${quoted(mountPoint)}`,
+  })
 }
 
 function requireSameRecipients(store: ObjectStore, recipients: readonly string[], requested: readonly string[]): void {

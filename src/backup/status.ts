@@ -11,6 +11,8 @@ export interface AbandonedTimeline {
   readonly timeline: number
   readonly afterZxid: bigint
   readonly toZxid: bigint
+  /** The timeline is live, and the ensemble may have lost only these transactions. */
+  readonly undecided?: true
 }
 
 export interface BackupStatus {

@@ -11,7 +11,7 @@ export default class BackupExpire extends ChangeCommand {
   static override summary = 'Delete old backups and keep a window of time restorable.'
   static override description = [
     'Delete the snapshots and logs that no point in the --keep-for window needs. The oldest kept snapshot is checked first, and the latest backup is always kept. Objects of interrupted backups are deleted after a day.',
-    'While several timelines could each be that of the ensemble, none of them expires, and neither does one whose writes a rollback has lost. Pass the unwanted one to --retire-timeline; without --keep-for, nothing is deleted.',
+    'While several timelines could each be that of the ensemble, none of them expires, and neither does one whose writes a rollback has lost. The only live timeline keeps writes that may be lost. Pass the timeline to --retire-timeline; without --keep-for, nothing is deleted.',
     'Without --repo, backup.repo in zkops.yaml is used; an address (zkops help targets) names no repository. Safe while archivers run, and safe to interrupt. Refused (exit 5) if a manifest is damaged.',
     'WARNING: deleted backups cannot be recovered.',
   ].join('\n\n')
@@ -28,7 +28,7 @@ export default class BackupExpire extends ChangeCommand {
       atLeastOne: ['keep-for', 'retire-timeline'],
     }),
     'retire-timeline': Flags.integer({
-      summary: 'Timeline to give up: that of a clone, or one that a rollback has abandoned.',
+      summary: 'Timeline to give up after a clone or a rollback. Of the only live one, just its undecided writes.',
       min: 1,
     }),
   }

@@ -25,7 +25,7 @@ export default class DataPurge extends ChangeCommand {
   static override description = [
     'Replace autopurge and PurgeTxnLog, which count snapshots without reading them and may delete the only valid one. --keep N keeps N valid snapshots and their logs. --keep-for keeps every point in that period restorable, except in gaps of the logs, such as a snapshot sync leaves.',
     'Safe for cron on a live server (--execute), also from another host. Only files older than the oldest kept snapshot are deleted, snapshots before logs. Files that a server did not name are never touched. The purge stops at a file that a process has open.',
-    'Exits with 1 if damaged snapshots or a missing log prevent the purge. Refused (exit 5) if the logs are damaged or cannot be found.',
+    'Exits with 1 if damaged snapshots or a missing log prevent the purge. Refused (exit 5) if the logs are damaged or cannot be found, or if the backups that zkops.yaml names have not read them yet.',
   ].join('\n\n')
   static override examples = [
     example('Preview the files to delete on this host.', '--keep 3 --dry-run'),
@@ -42,6 +42,12 @@ export default class DataPurge extends ChangeCommand {
       exclusive: ['keep-for'],
     }),
     'keep-for': duration({ summary: 'Period in which every point in time stays restorable.' }),
+    accept: Flags.option({
+      summary: 'Risk to accept: unsaved deletes transactions that the backups in zkops.yaml lack.',
+      options: ['unsaved'] as const,
+      multiple: true,
+      multipleNonGreedy: true,
+    })(),
     'jute-maxbuffer': juteMaxbuffer,
     ...MEMBER_TARGET,
     all: Flags.boolean({
@@ -81,6 +87,13 @@ export default class DataPurge extends ChangeCommand {
     return result
   }
 
+  /** The repository of the inventory. A path may be the data of any other server. */
+  private async requiredBackup(directory: string | undefined, flags: PurgeFlags): Promise<PurgeOptions['backup']> {
+    const hasPath = [directory, flags.config, flags['log-dir']].some((path) => path !== undefined)
+    if (hasPath || flags.accept?.includes('unsaved')) return undefined
+    return (await this.targets.listed(liveOptions(flags)))?.backup
+  }
+
   private async purge(directory: string | undefined, typedFlags: PurgeFlags): Promise<PlanResult | ChangeResult> {
     const flags = await this.withDefaultInput(typedFlags, [directory], {
       inPlace: true,
@@ -94,6 +107,7 @@ export default class DataPurge extends ChangeCommand {
       keepForMs: flags['keep-for'],
       hasDefaultRetention,
       serverUid: (flags as Pick<PurgeOptions, 'serverUid'>).serverUid,
+      backup: await this.requiredBackup(directory, typedFlags),
       ...this.input(flags),
     }
 

@@ -29,7 +29,7 @@ export async function retryUntilAvailable<T>(
 }
 
 export function isTransient(error: unknown): error is ZkopsError {
-  if (error instanceof EmptySourceError) return true
+  if (error instanceof EmptySourceError || isCode(error, 'refused.unmounted')) return true
   if (!(error instanceof ZkopsError) || isCode(error, 'input.repository-version')) return false
   return (['input', 'server', 'stopped', 'environment'] as const).some((kind) => isKind(error, kind))
 }

@@ -1,6 +1,6 @@
 /* Applies an expiry: publishes its manifest, deletes the objects, and checks that the others remain. */
 
-import { abandonedTimelines } from '../../backup/abandoned-timelines.ts'
+import { unretiredWrites } from '../../backup/abandoned-timelines.ts'
 import { Catalog } from '../../backup/catalog.ts'
 import type { Manifest } from '../../backup/format.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
@@ -25,7 +25,7 @@ const MAX_POSITIONS = 256
 
 export async function applyExpiry(catalog: Catalog, expiry: Expiry, options: TaskContext): Promise<Check[]> {
   const { store } = catalog.repository
-  const { nowMs, statuses, retiring, data, metadata } = expiry
+  const { nowMs, statuses, retiring, retiredWrites, data, metadata } = expiry
   const remove = (keys: readonly string[]) =>
     mapConcurrent(keys, PARALLEL_DELETES, (key) => {
       options.signal.throwIfAborted()
@@ -43,13 +43,13 @@ export async function applyExpiry(catalog: Catalog, expiry: Expiry, options: Tas
     await publish()
   })
   // Health checks read only the statuses, so a copy of the newest one, dated 1 ms later, records the retirement.
-  if (retiring.length > 0 && statuses[0] !== undefined) {
+  if (retiring.length + retiredWrites.length > 0 && statuses[0] !== undefined) {
     const { key: _, confirmedMs, ...newestStatus } = statuses[0]
     await writeStatus(catalog.repository, timestampedName(), {
       ...newestStatus,
       confirmedMs: confirmedMs + 1,
       live: liveTimelines(catalog),
-      abandoned: abandonedTimelines(catalog),
+      abandoned: unretiredWrites(catalog),
     })
   }
   try {

@@ -3,6 +3,7 @@
 import type { Catalog } from '../../backup/catalog.ts'
 import type { Succession, TimelineState } from '../../backup/format.ts'
 import { liveTimelines, timelinesText } from '../../backup/live-timelines.ts'
+import { spanText } from '../../backup/restorable.ts'
 import { countTransactions, spanOf, union } from '../../backup/spans.ts'
 import { isS3Url } from '../../backup/store/s3-location.ts'
 import { ascending, hex64, maxOf } from '../../support/bigint.ts'
@@ -20,6 +21,14 @@ const step = (action: string, target: string, detail: string): Step => ({ action
 export function planSteps(catalog: Catalog, expiry: Expiry): Step[] {
   return [
     ...expiry.retiring.toReversed().map(({ timeline }) => retirementStep(catalog, timeline)),
+    ...expiry.retiredWrites.map(({ timeline, afterZxid, toZxid }) => {
+      const writes = spanText({ fromZxid: afterZxid + 1n, toZxid })
+      return step(
+        'retire',
+        `timeline ${timeline}`,
+        `only ${writes}, which may be lost, and now expire like other writes`,
+      )
+    }),
     ...expiry.states.flatMap((state) => deletionSteps(state, expiry)),
     ...cleanupSteps(expiry),
   ]

@@ -11,7 +11,7 @@ import {
   type TimelineState,
 } from '../../backup/format.ts'
 import { ORPHAN_GRACE_MS } from '../../backup/retention.ts'
-import type { BackupStatus } from '../../backup/status.ts'
+import type { AbandonedTimeline, BackupStatus } from '../../backup/status.ts'
 import type { ObjectEntry } from '../../backup/store/object-store.ts'
 
 type Entry = LogEntry | SnapshotEntry
@@ -25,6 +25,8 @@ export interface Policy {
   /** Newest first. */
   readonly statuses: readonly (BackupStatus & { readonly key: string })[]
   readonly retiring: readonly Succession[]
+  /** The undecided writes that the operator gives up. */
+  readonly retiredWrites: readonly AbandonedTimeline[]
 }
 
 interface Deletions {

@@ -1,4 +1,5 @@
 /* Decides how much of each timeline expires. */
+
 import { abandonedTimelineFindings, abandonedTimelines } from '../../backup/abandoned-timelines.ts'
 import type { Catalog } from '../../backup/catalog.ts'
 import { backupFinding } from '../../backup/findings.ts'
@@ -6,8 +7,9 @@ import { lastZxidOf, RETIRED, type Succession, type TimelineState } from '../../
 import { endOf, liveTimelines, multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { replaysOf } from '../../backup/replay-marks.ts'
 import { oldestNeededSnapshot } from '../../backup/retention.ts'
-import type { BackupStatus } from '../../backup/status.ts'
-import { maxOf } from '../../support/bigint.ts'
+import type { AbandonedTimeline, BackupStatus } from '../../backup/status.ts'
+import { undecidedWrites } from '../../backup/undecided-writes.ts'
+import { maxOf, minOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 
@@ -38,16 +40,18 @@ interface Expiry {
   readonly statuses: readonly BackupStatus[]
   readonly cutoffMs: number
   readonly retiring: readonly Succession[]
+  readonly retiredWrites: readonly AbandonedTimeline[]
 }
 
 /**
  * Each timeline is kept whole, closed so that all of it expires, or trimmed to the oldest snapshot that is needed to
  * restore `cutoffMs`. Live timelines are kept whole while there are several, because any of them may be the right one.
- * So is an abandoned timeline, which has the only copy of the writes that a rollback lost.
+ * So is an abandoned timeline, which has the only copy of the writes that a rollback lost. A live timeline is
+ * trimmed only up to its first undecided write.
  */
 export async function newStates(
   catalog: Catalog,
-  { statuses, cutoffMs, retiring }: Expiry,
+  { statuses, cutoffMs, retiring, retiredWrites }: Expiry,
   signal: AbortSignal,
 ): Promise<{ states: TimelineState[]; findings: Finding[] }> {
   const keepsEverything = cutoffMs === Number.NEGATIVE_INFINITY
@@ -55,16 +59,18 @@ export async function newStates(
   const isRetiring = (id: number): boolean => retiring.some(({ timeline }) => timeline === id)
   const liveIds = liveTimelines(catalog).filter((id) => !isRetiring(id))
   const abandoned = abandonedTimelines(catalog).filter(({ timeline }) => !isRetiring(timeline))
+  const isRetired = (id: number): boolean => retiredWrites.some(({ timeline }) => timeline === id)
+  const undecided = undecidedWrites(catalog, liveIds).filter(({ timeline }) => !isRetired(timeline))
   const findings = [
     ...(liveIds.length > 1 ? multipleTimelineFindings(catalog) : []),
-    ...abandonedTimelineFindings(abandoned),
+    ...abandonedTimelineFindings([...abandoned, ...undecided]),
   ]
   // An old timeline is needed to restore any point in time before its successor began.
   const hasSuccessor = liveIds.length === 1 && coversWindow(catalog, liveIds[0]!, cutoffMs)
 
   for (const { id, createdMs } of catalog.timelines) {
     const history = catalog.history(id)
-    const state = { ...catalog.state(id), acceptedEpoch: catalog.highestEpoch(id) }
+    const state = withRetired({ ...catalog.state(id), acceptedEpoch: catalog.highestEpoch(id) }, retiredWrites)
     const confirmedMs = statuses.find(({ timeline }) => timeline === id)?.confirmedMs ?? 0
     const lastActiveMs = Math.max(createdMs, history.timeOf(history.headZxid ?? 0n) ?? 0, confirmedMs)
     const hasRival = liveIds.length > 1 && liveIds.includes(id)
@@ -75,7 +81,8 @@ export async function newStates(
     } else if (isObsolete) {
       states.push({ ...state, closed: true })
     } else {
-      const limits = { cutoffMs, limitZxid: replayedUpTo(catalog, id) }
+      const keptAfterZxids = undecided.filter(({ timeline }) => timeline === id).map(({ afterZxid }) => afterZxid)
+      const limits = { cutoffMs, limitZxid: keptAfterZxids.reduce(minOf, replayedUpTo(catalog, id)) }
       const { snapshot, damage } = await oldestNeededSnapshot(catalog.repository, history, limits, signal)
       findings.push(
         ...damage.map((message) =>
@@ -86,6 +93,11 @@ export async function newStates(
     }
   }
   return { states, findings }
+}
+
+function withRetired(state: TimelineState, retiredWrites: readonly AbandonedTimeline[]): TimelineState {
+  const zxids = retiredWrites.filter(({ timeline }) => timeline === state.timeline).map(({ toZxid }) => toZxid)
+  return zxids.length === 0 ? state : { ...state, retiredZxid: zxids.reduce(maxOf) }
 }
 
 /** Whether a timeline began before the retention period, has been replayed and is restorable. */

@@ -10,6 +10,7 @@ import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts
 import { readStatuses } from '../../backup/status.ts'
 import { listAll, type ObjectEntry } from '../../backup/store/object-store.ts'
 import { isS3Url } from '../../backup/store/s3-location.ts'
+import { undecidedWrites } from '../../backup/undecided-writes.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
 import {
   type Change,
@@ -34,7 +35,7 @@ export interface ExpireOptions extends TaskContext {
   readonly repository: RepositoryOptions
   /** If undefined, nothing is deleted. */
   readonly keepForMs: number | undefined
-  /** A timeline to retire because the ensemble is not using it. */
+  /** A timeline to retire because the ensemble is not using it, or the only live one to retire its undecided writes. */
   readonly retireTimeline?: number | undefined
 }
 
@@ -63,9 +64,11 @@ async function planExpiry(
   }
 
   const statuses = await readStatuses(catalog.repository, Number.POSITIVE_INFINITY)
-  const retiring = retirement(catalog, options.retireTimeline)
-  const { states, findings } = await newStates(catalog, { statuses, cutoffMs, retiring }, options.signal)
-  const policy = { nowMs, cutoffMs, states, statuses, retiring }
+  const retiredWrites = undecidedWrites(catalog).filter(({ timeline }) => timeline === options.retireTimeline)
+  const retiring = retiredWrites.length > 0 ? [] : retirement(catalog, options.retireTimeline)
+  const request = { statuses, cutoffMs, retiring, retiredWrites }
+  const { states, findings } = await newStates(catalog, request, options.signal)
+  const policy = { ...request, nowMs, states }
   const expiry = { ...policy, ...selectDeletions(catalog, storedObjects, policy) }
   const steps = planSteps(catalog, expiry)
   const plan = makePlan({

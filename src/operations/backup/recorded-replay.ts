@@ -1,5 +1,5 @@
 /* Stores the result of a replay, and the status that depends on it. */
-import { abandonedTimelines } from '../../backup/abandoned-timelines.ts'
+import { unretiredWrites } from '../../backup/abandoned-timelines.ts'
 import type { Catalog } from '../../backup/catalog.ts'
 import type { ReplayMark } from '../../backup/format.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
@@ -47,7 +47,7 @@ export async function confirmCurrent(
     ...status,
     servedMs,
     live,
-    abandoned: abandonedTimelines(catalog),
+    abandoned: unretiredWrites(catalog),
     failedZxid,
   })
 }

@@ -19,6 +19,7 @@ import { basename } from 'node:path'
 import { changeLockFor, type RunLocked } from '../../change/files/change-lock.ts'
 import type { OfflineChange } from '../../change/files/guard.ts'
 import { readConfig } from '../../config/files/read-member.ts'
+import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import { MIN_RETAINED_SNAPSHOTS } from '../../config/profiles/space.ts'
 import { type LogFile, listLogs, logsFrom, rootOf, type SnapshotFile } from '../../datadir/data-files.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
@@ -33,6 +34,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
 import { unfinishedRefusal } from './doctor/checks/unfinished.ts'
+import { unsavedRefusal } from './purge-backups.ts'
 import {
   checkDamage,
   checkDirectories,
@@ -55,6 +57,8 @@ export interface PurgeOptions extends ReadOptions, LayoutOptions {
   readonly hasDefaultRetention?: boolean | undefined
   /** The user who has supplied a configuration that was found, not given. */
   readonly serverUid?: number | undefined
+  /** The repository that must have the transactions before they are deleted. */
+  readonly backup?: InventoryBackup | undefined
 }
 
 export interface PurgeChange extends OfflineChange {
@@ -151,11 +155,15 @@ async function planFromAnchor(
     loses: lossOf(toDelete, deletedLogs),
     undo: `None. Every point in time from ${hex64(consistentFrom)} on${exception} can still be restored (${basename(anchor.file)} and ${keptLogs.length} logs).`,
   })
+  const allFindings = [...findings, ...gapFindings, ...strayFindings]
+  const backupRefusal = await unsavedRefusal(scope.options.backup, plan.loses, scope.options.signal)
+  if (backupRefusal !== undefined) return refusedChange(plan, backupRefusal, allFindings)
+
   const directories = [location.snapshots, location.logs]
   return {
     plan,
     refused: null,
-    findings: [...findings, ...gapFindings, ...strayFindings],
+    findings: allFindings,
     directories,
     apply: () => runLocked(() => deleteFiles(toDelete, anchor, location)),
   }

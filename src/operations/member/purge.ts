@@ -14,7 +14,7 @@ import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts
 import { type CopyRequest, openCopy } from './copy.ts'
 import { onMember } from './plan.ts'
 
-type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'hasDefaultRetention' | 'juteMaxbuffer'>
+type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'hasDefaultRetention' | 'juteMaxbuffer' | 'backup'>
 
 /** The members for --all. Throws `usage` unless there is a way to the files of each. */
 export function allMemberIds({ servers }: Pick<TargetHosts, 'servers'>): readonly number[] {
@@ -26,20 +26,20 @@ export function allMemberIds({ servers }: Pick<TargetHosts, 'servers'>): readonl
 /** Throws as `planPurge` and `openCopy` do. */
 export async function planMemberPurge(
   request: CopyRequest,
-  { keep, keepForMs, hasDefaultRetention, juteMaxbuffer }: Retention,
+  { keep, keepForMs, hasDefaultRetention, juteMaxbuffer, backup }: Retention,
 ): Promise<PurgeChange> {
   const { signal, progress } = request
   const copy = await openCopy(request)
   const { root, host, files, location } = copy
   const change = await planPurge(
     withServerLimit(
-      { keep, keepForMs, hasDefaultRetention, juteMaxbuffer, signal, progress, opened: location },
+      { keep, keepForMs, hasDefaultRetention, juteMaxbuffer, backup, signal, progress, opened: location },
       location,
     ),
   )
   const plan = makePlan(onMember(change.plan, root))
   const targets = plan.steps.map(({ target }) => target)
-  if (targets.length === 0) return { ...change, plan }
+  if (targets.length === 0 || change.refused !== null) return { ...change, plan }
   const deniedDirectory = files.denied.find((path) => targets.some((target) => dirname(target) === path))
   let refused = leaseRefusal(files, host.dataDir)
   if (deniedDirectory !== undefined) refused ??= accessRefusal(copy, deniedDirectory)

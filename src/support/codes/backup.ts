@@ -35,6 +35,22 @@ export const BACKUP_ERRORS = errorCatalogue(SHARED, {
       'The same zxids stand for different transactions, or the data has no transaction or znode in common with it. A server that was wiped looks the same.',
     remedy: 'If the server has lost its data, restore it. Use a separate repository for another ensemble.',
   },
+  'refused.other-host': {
+    summary: 'The data may be a clone of the ensemble in the repository.',
+    cause: 'It continues the backups, but neither its host nor its server list has a host of the earlier backups.',
+    remedy: 'Use a separate repository for a clone. If the server has moved or was renamed, pass --timeline once.',
+  },
+  'refused.unmounted': {
+    summary: 'The volume of the repository is not mounted.',
+    cause:
+      '/etc/fstab or a mount unit lists a mount point above the repository, so the backup would go to another disk.',
+    remedy: 'Mount the volume, or remove its entry if it is gone for good.',
+  },
+  'refused.unsaved': {
+    summary: 'A purge would delete transactions that are not backed up.',
+    cause: 'The backups in the repository of the inventory end before the last log that the purge would delete.',
+    remedy: 'Run "zkops backup create" first. To purge anyway, and leave a gap in the backups, pass --accept unsaved.',
+  },
   'refused.encryption': {
     summary: 'The recipients differ from those of the repository.',
     cause: 'Encryption is chosen when a repository is created, and cannot be changed.',

@@ -13,6 +13,7 @@ import { isCode } from '../../../support/errors.ts'
 import type { Listing, Source } from '../source/source.ts'
 import type { ReadContext } from './logs.ts'
 import type { Outline } from './outline.ts'
+import { requireKnownHost } from './source-hosts.ts'
 import { TimelineMatcher } from './timeline-matcher.ts'
 
 const CATCH_UP_WAIT_MS = 500
@@ -34,7 +35,7 @@ export interface Identified {
   readonly successions: readonly Succession[]
 }
 
-/** Creates the timeline if it is new. Throws `refused.foreign-data`, and `usage` for an unknown timeline. */
+/** Creates the timeline if it is new. Throws `refused.foreign-data`, `refused.other-host`, and `usage` for an unknown timeline. */
 export async function identify(
   catalog: Catalog,
   source: Source,
@@ -45,6 +46,10 @@ export async function identify(
   let currentListing = listing
   while (true) {
     const match = await matchTimeline(catalog, source, currentListing, options)
+    const continuedId = continuedTimeline(match)
+    if (continuedId !== null && options.timeline === undefined) {
+      requireKnownHost(catalog, continuedId, source, currentListing)
+    }
     if (!match.isNew) return match
 
     if (catchUp.isWorthWaiting(match)) {
@@ -55,6 +60,12 @@ export async function identify(
     }
     currentListing = await source.list()
   }
+}
+
+/** The timeline that the source extends or may supersede. A restore may be on other hosts, and a conflict is reported. */
+function continuedTimeline({ timeline, isNew }: Identified): number | null {
+  if (!isNew) return timeline.id
+  return timeline.reason === 'unproven' ? timeline.parent : null
 }
 
 /**

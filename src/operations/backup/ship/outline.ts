@@ -13,6 +13,7 @@ import { addRecords, type Chain, isOnChain, withSnapshots } from './chains.ts'
 import { LogShipper, type ReadContext } from './logs.ts'
 import type { Subject } from './proof.ts'
 import { examine, type SnapshotFacts } from './snapshot.ts'
+import { hostsOf } from './source-hosts.ts'
 
 export interface Outline {
   /** The files before this zxid were not read. */
@@ -24,7 +25,8 @@ export interface Outline {
 export function positionOf(source: Source, listing: Listing, chain: Chain, timeline = 0): Position {
   const { timeMs, hash } = chain.marks.at(-1) ?? {}
   const { id, voters, currentEpoch } = listing
-  return { timeline, source: source.label, id, voters, epoch: currentEpoch ?? 0, zxid: chain.toZxid, timeMs, hash }
+  const member = { source: source.label, id, voters, hosts: hostsOf(source, listing) }
+  return { timeline, ...member, epoch: currentEpoch ?? 0, zxid: chain.toZxid, timeMs, hash }
 }
 
 /** The zxid before which the timeline has all logs and snapshots of the source, based on their file names. */

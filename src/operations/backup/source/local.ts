@@ -31,6 +31,8 @@ export async function localSource(options: LayoutOptions, signal: AbortSignal): 
   const scratch = new Scratch()
   return {
     label: `${hostname()}:${root}`,
+    // The pod of a job has a new name in every run.
+    host: process.env.KUBERNETES_SERVICE_HOST ? undefined : hostname(),
     async list() {
       // A server that has logged nothing yet may still create its directories.
       if (!isSettled) input = await openInput(options, 'server')

@@ -1,4 +1,4 @@
-/* Reads the number of voters, and whether the member logs its transactions, from its configuration. */
+/* Reads the voters and their hosts, and whether the member logs its transactions, from its configuration. */
 
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -15,7 +15,7 @@ export function memberSettings(
   config: string | null,
   id: number | undefined,
   { root, dataDir }: { readonly root?: string | undefined; readonly dataDir?: string | undefined } = {},
-): Pick<Listing, 'voters' | 'findings'> {
+): Pick<Listing, 'voters' | 'memberHosts' | 'findings'> {
   const settings = readSettings(config)
   const dynamicConfigFile = lastValue(settings, 'dynamicConfigFile')
   const locate = (path: string): string | undefined =>
@@ -25,6 +25,7 @@ export function memberSettings(
   const isStandalone = settings.length > 0 && ensemble.servers.size <= 1 && dynamicConfigFile === undefined
   return {
     voters: isStandalone ? 1 : effectiveVoters(ensemble),
+    memberHosts: [...ensemble.servers.values()].flatMap(({ addresses }) => addresses.map(({ host }) => host)),
     findings: isObserver(id, ensemble, settings) ? observerFindings(settings, config) : [],
   }
 }

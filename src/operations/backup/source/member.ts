@@ -21,6 +21,7 @@ export async function memberSource(server: InventoryServer, signal: AbortSignal)
   const copies: MemberLocation[] = []
   return {
     label: `${server.host}:${located.dataDir}`,
+    host: server.host,
     async list() {
       copies.push(...(await openLocated([located], { ...options, reuse: copies.at(-1)?.remote }).catch(asStopped)))
       const { layout } = copies.at(-1)!

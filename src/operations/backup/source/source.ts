@@ -25,6 +25,8 @@ export interface Listing {
   /** The member's myid, and the number of voters in its configuration. A standalone server has one voter. */
   readonly id?: number | undefined
   readonly voters?: number | undefined
+  /** The hosts in its server list. */
+  readonly memberHosts?: readonly string[]
   /** Warnings that the listing may be incomplete. */
   readonly findings: readonly Finding[]
 }
@@ -32,6 +34,8 @@ export interface Listing {
 export interface Source {
   /** For example `zk1:/var/lib/zookeeper`. */
   readonly label: string
+  /** The host of the files, unless it is unknown or has a new name in every run. */
+  readonly host?: string | undefined
   /** Set if the data comes from a server that serves clients, and so was current when it was read. */
   readonly isServing?: true
   list(): Promise<Listing>
