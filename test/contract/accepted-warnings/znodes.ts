@@ -4,7 +4,6 @@ import type { AcceptedWarnings } from './sites.ts'
 export const ZNODE_WARNINGS: AcceptedWarnings = {
   'change/znodes/findings.ts#tallyWarning': '',
   'change/znodes/write-steps.ts#writeSecondPass': '',
-  'cli/base-command.ts#warnAssumedUtc': '',
   'clients.not-told': '',
   'commands/ensemble/logs.ts#EnsembleLogs': '',
   'ensemble/credentials/use-host.ts#neededSettings': '',
@@ -24,7 +23,6 @@ export const ZNODE_WARNINGS: AcceptedWarnings = {
   'operations/znode/setacl.ts#planSetAcl': '',
   'operations/znode/watch-reads.ts#readDescendant': '',
   'roll.unverified-executor': '',
-  'support/id64.ts#checkAmbiguousId': '',
   'znode.data-version': '',
   'znode.empty-argument': '',
   'znode.ensemble-unconfirmed': '',
