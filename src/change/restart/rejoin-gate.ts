@@ -1,8 +1,9 @@
 /*
- * The conditions under which a restarted member counts as back: it serves under one leader, has the expected
- * configuration, and the other members still serve. Pure.
+ * The one test of whether a restarted member is back, for a roll, its resumption and a repair: it serves under one
+ * leader, has the expected configuration, and the other members still serve. Pure.
  */
 
+import { hex64 } from '../../support/bigint.ts'
 import { sameConfig } from './config-text.ts'
 import { leaderProblem, requiresSameList, syncCountProblem } from './gates.ts'
 import { isLeaving, listMismatch } from './rollout.ts'
@@ -14,8 +15,21 @@ const NORMAL_OUTSTANDING = 50
 /** A member that was busy before its restart may have this many times as many. */
 const TOLERATED_GROWTH = 2
 
-/** Returns why member `id` is not yet considered to have rejoined. `before` is the view from before its restart. */
-export function rejoinBlocker(view: RollView, id: number, before: RollView): string | undefined {
+/** Whether the members that report a configuration version all have the same one. */
+export function haveSameVersion({ members }: RollView): boolean {
+  return new Set(members.flatMap(({ configVersion }) => configVersion ?? [])).size === 1
+}
+
+/**
+ * Returns why member `id` is not back. `before` is the view from before its restart. A repeated step passes the
+ * `hadSameVersion` of its first attempt, because that attempt may have caused a difference.
+ */
+export function rejoinBlocker(
+  view: RollView,
+  id: number,
+  before: RollView,
+  hadSameVersion: boolean = haveSameVersion(before),
+): string | undefined {
   const restartedMember = view.members.find((member) => member.id === id)
   if (restartedMember?.platform !== undefined) return `server ${id} does not answer: ${restartedMember.platform.reason}`
   if (restartedMember?.unreached) return `server ${id} is ${UNREACHED}`
@@ -24,18 +38,16 @@ export function rejoinBlocker(view: RollView, id: number, before: RollView): str
   }
   if (restartedMember === undefined || restartedMember.answer === null) return `server ${id} does not answer`
   if (!restartedMember.ready) return `${restartedMember.name} is ${stateText(restartedMember)}`
-  return leaderProblem(view) ?? aftereffectOf(restartedMember, view, before)
+  return (
+    leaderProblem(view) ??
+    configProblem(restartedMember, view, hadSameVersion) ??
+    aftereffectOf(restartedMember, view, before)
+  )
 }
 
 /** Returns what is still wrong although the restarted member serves, and there is one leader. */
 function aftereffectOf(restartedMember: RollMember, view: RollView, before: RollView): string | undefined {
   const { id } = restartedMember
-  const leader = view.members.find((member) => member.id === view.leaders[0])!
-  const listProblem = view.rollout === undefined ? undefined : listMismatch(restartedMember, view.rollout)
-  if (listProblem !== undefined) return listProblem
-  if (requiresSameList(view) && configDiffers(restartedMember, leader, before)) {
-    return `the configuration of ${restartedMember.name} differs from the leader's`
-  }
   const lostMembers = lostSince(before, view, id)
   if (lostMembers.length > 0) return `${namesWithStates(lostMembers)} stopped serving`
   const syncProblem = syncCountProblem(view)
@@ -47,14 +59,20 @@ function aftereffectOf(restartedMember: RollMember, view: RollView, before: Roll
 }
 
 /**
- * Compares the server lists, and also their versions if all members had the same version before the restart. A 3.4
- * member in a partial upgrade reports no list, and never counts as different.
+ * Compares the member's server list with the expected one, and also its version if all members had the same version
+ * before. A 3.4 member in a partial upgrade reports no list, and never counts as different.
  */
-function configDiffers(restartedMember: RollMember, leader: RollMember, before: RollView): boolean {
-  if (restartedMember.config === null || leader.config === null) return false
-  if (!sameConfig(restartedMember.config, leader.config)) return true
-  const hadSameVersion = new Set(before.members.map(({ configVersion }) => configVersion)).size === 1
-  return hadSameVersion && restartedMember.configVersion !== leader.configVersion
+function configProblem(member: RollMember, view: RollView, hadSameVersion: boolean): string | undefined {
+  if (view.rollout !== undefined) return listMismatch(member, view.rollout)
+  const leader = view.members.find(({ id }) => id === view.leaders[0])!
+  if (!requiresSameList(view) || member.config === null || leader.config === null) return undefined
+
+  const problem = `the configuration of ${member.name} differs from the leader's`
+  const isStaticAmongDynamic = member.configVersion === 0n && Boolean(leader.configVersion)
+  const hasOtherVersion = hadSameVersion && member.configVersion !== leader.configVersion
+  if (sameConfig(member.config, leader.config) && !hasOtherVersion) return undefined
+  if (!isStaticAmongDynamic) return problem
+  return `${problem}: it has version 0x0 instead of ${hex64(leader.configVersion!)}, so its zoo.cfg may lack reconfigEnabled=true`
 }
 
 /** The members other than `id` that served in `before` and no longer do. */

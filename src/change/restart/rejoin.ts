@@ -26,6 +26,8 @@ interface Restart {
   /** The member and the ensemble before the restart. */
   readonly member: RollMember
   readonly before: RollView
+  /** As for `rejoinBlocker`. */
+  readonly hadSameVersion: boolean | undefined
   readonly start: StartWatch
   readonly actions: readonly MemberAction[]
   /** The error of a restart command that hung or was cut short. */
@@ -38,7 +40,7 @@ interface Restart {
 
 /** Throws `stopped.*` and `server.timeout`. */
 export async function waitForRejoin(restart: Restart, work: RestartWork): Promise<RollView> {
-  const { member, before, cutShort, isLast, missingEvidence } = restart
+  const { member, before, hadSameVersion, cutShort, isLast, missingEvidence } = restart
   const { id, name } = member
   const { observer, waitMs, actions, signal, progress } = work
   const startedMs = clock.now()
@@ -52,7 +54,9 @@ export async function waitForRejoin(restart: Restart, work: RestartWork): Promis
     const poll: Poll = { view, polledMember, waitedMs: clock.now() - startedMs }
     if (polledMember?.state === 'standalone' && !polledMember.ready) throw standaloneError(polledMember, work)
 
-    const rejoinProblem = sufficesInOutage(poll, isLast, work) ? undefined : rejoinBlocker(view, id, before)
+    const rejoinProblem = sufficesInOutage(poll, isLast, work)
+      ? undefined
+      : rejoinBlocker(view, id, before, hadSameVersion)
     const why = rejoinProblem ?? (await missingEvidence(polledMember!))
     if (why === undefined) {
       if (polledMember?.ready) await actions.supervisor(actionMember(polledMember)).settle(signal, waitMs)

@@ -19,6 +19,8 @@ interface RestartRequest {
   readonly member: RollMember
   readonly before: RollView
   readonly trace: Trace
+  /** As for `rejoinBlocker`. */
+  readonly hadSameVersion?: boolean | undefined
   /** The process on the member's host, if a survey found it. */
   readonly pid?: number | undefined
   readonly commands: readonly MemberAction[]
@@ -40,7 +42,7 @@ interface Restarted {
 
 /** Throws `stopped.*`, `server.*`, `environment.*` and `interrupted`. */
 export async function runRestart(request: RestartRequest, work: RestartWork): Promise<Restarted> {
-  const { member, before, trace, pid, commands, isLast = false, trustsStop = false } = request
+  const { member, before, hadSameVersion, trace, pid, commands, isLast = false, trustsStop = false } = request
   const startedMs = clock.now()
   const port = watchPort(member, trace, work)
   const start = watchStart(member, pid, work)
@@ -59,7 +61,7 @@ export async function runRestart(request: RestartRequest, work: RestartWork): Pr
       hasRestarted(trace, await traceOf(current), current, wasDown || port.seenAway) ?? (await start.isNew())
     const missingEvidence = (current: RollMember) => request.missingEvidence(() => isNewProcess(current))
     const ranMs = clock.now()
-    const restart = { member, before, start, cutShort, actions: commands, isLast, missingEvidence }
+    const restart = { member, before, hadSameVersion, start, cutShort, actions: commands, isLast, missingEvidence }
     const view = await waitForRejoin(restart, work)
     return { view, commandsMs: Math.round(ranMs - startedMs), readyMs: Math.round(clock.now() - ranMs) }
   } finally {

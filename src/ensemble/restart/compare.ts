@@ -18,6 +18,8 @@ export interface Baseline {
   readonly login?: 'itself' | 'leader' | null | undefined
   readonly data?: DataSample | undefined
   readonly launch?: Launch | undefined
+  /** Whether all members had the same configuration version. */
+  readonly hadSameVersion?: boolean | undefined
 }
 
 export interface DataSample {

@@ -4,6 +4,7 @@ import type { OpenJournal } from '../../change/ensemble/journal.ts'
 import type { StepAction } from '../../change/ensemble/runner.ts'
 import { type Comparisons, regressionOf } from '../../change/restart/aspects.ts'
 import { compareWith } from '../../change/restart/compare-baseline.ts'
+import { haveSameVersion } from '../../change/restart/rejoin-gate.ts'
 import { traceOf } from '../../change/restart/trace.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
@@ -64,7 +65,7 @@ export class RestartQueue {
     const phase = work.kind.phases[plannedStep.phase]!
     const trace = await traceOf(member)
     // A resumed step keeps the baseline of its earlier attempt, which may already have changed the member.
-    const baseline = work.baselines?.get(plannedStep.n) ?? freshBaseline
+    const baseline = { ...freshBaseline, hadSameVersion: haveSameVersion(view), ...work.baselines?.get(plannedStep.n) }
     const attempt = { n: plannedStep.n, member, view, pid, baseline, last: this.remainingSteps.length === 1 }
     this.lastAttempt = attempt
 

@@ -36,7 +36,7 @@ export interface Step {
 
 /** `trace` identifies the process before the restart. Throws `stopped.*`, `server.*`, `environment.*`, `interrupted`. */
 export async function restartMember(
-  { n, member, view: before, pid, last }: Attempt,
+  { n, member, view: before, pid, baseline: { hadSameVersion }, last }: Attempt,
   trace: Trace,
   work: RollWork,
   journal: OpenJournal,
@@ -57,7 +57,7 @@ export async function restartMember(
   }
 
   const { view, ...timing } = await runRestart(
-    { member, before, trace, pid, commands, isLast: last, trustsStop: true, run, missingEvidence },
+    { member, before, hadSameVersion, trace, pid, commands, isLast: last, trustsStop: true, run, missingEvidence },
     work,
   )
   return { rolled: { id: member.id, role: member.role, state: member.state, ...timing, settleMs: 0 }, view }

@@ -110,6 +110,11 @@ test.each<[string, Spec, RegExp | undefined]>([
   else expect(told).toMatch(why)
 })
 
+test("a member that was down, as before a repair, needs the leader's configuration version too", () => {
+  const view = rollView({ states: 'LFF', versions: { 3: '0' } })
+  expect(rejoinBlocker(view, 3, rollView({ states: 'LF-' }))).toMatch(/may lack reconfigEnabled=true/)
+})
+
 test('the first member upgraded from 3.4 is back although only it reports a configuration', () => {
   const before = rollView({ states: 'LFF', silent: true })
   const told = { config: 'server.3=zk3:2888:3888:participant', configVersion: 0n }

@@ -17,6 +17,8 @@ export class FakeEnsemble implements AsyncDisposable {
   readonly ports: readonly number[]
   private readonly versions: string[]
   private leader: number
+  /** The configuration versions with which members start, if not the usual one. */
+  readonly configVersions = new Map<number, string>()
 
   private readonly observers: readonly number[]
 
@@ -50,7 +52,7 @@ export class FakeEnsemble implements AsyncDisposable {
       ...this.ports.map(
         (port, i) => `server.${i + 1}=127.0.0.1:${2000 + i}:${3000 + i}:${this.roleOf(i + 1)};127.0.0.1:${port}`,
       ),
-      'version=100000000',
+      `version=${this.configVersions.get(id) ?? '100000000'}`,
     ]
     const mode: Mode = id === this.leader ? 'leader' : this.observers.includes(id) ? 'observer' : 'follower'
     const words = fakeResponses({ id, mode, zxid: '0x100000005', version: this.versions[id - 1]!, membership })

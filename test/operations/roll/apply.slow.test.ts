@@ -173,6 +173,30 @@ test('stops if a second member goes down', async () => {
   expect([resumed.refused, resumed.plan.base.done]).toEqual([null, [1]])
 })
 
+test.each(['this release', 'an earlier release'])(
+  'resume repeats the step of a member that has lost its configuration version, with a journal of %s',
+  async (writer) => {
+    await using ensemble = await FakeEnsemble.start('timeout: 2s')
+    const restart = doing((id) => ensemble.restart(id))
+    ensemble.configVersions.set(1, '0')
+    const stopped = await rolled(ensemble, restart, { servers: [1] })
+    const why = expect.stringContaining('version 0x0 instead of 0x100000000')
+    expect(stopped.stopped).toMatchObject({ code: 'stopped.not-back', why })
+    leave(stopped)
+    if (writer === 'an earlier release') {
+      writeFileSync(stopped.journal!, readFileSync(stopped.journal!, 'utf8').replace(',"hadSameVersion":true', ''))
+    }
+
+    const live = await findTarget({ inventory: ensemble.inventory })
+    const options = { live, journal: undefined, exec: undefined, otherKinds: { 'roll restart': () => restart } }
+    const resume = async () => (await prepareResume(options, context())).apply()
+    expect((await resume()).stopped).toMatchObject({ code: 'stopped.not-back', why })
+    leave(stopped)
+    ensemble.configVersions.clear()
+    expect(await resume()).toMatchObject({ members: [{ id: 1 }] })
+  },
+)
+
 test('resume waits for a finished member that is still in an election', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const stopped = await rolled(

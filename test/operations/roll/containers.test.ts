@@ -1,4 +1,5 @@
 /* Which edits a restart would not apply, and the advice. test/e2e/hosts/new-containers.hosts.test.ts follows it. */
+
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { keepsContainer } from '../../../src/hosts/supervisor/written.ts'
@@ -10,6 +11,7 @@ import { otherVolumeRefusal, unappliedEdits, unappliedRelease } from '../../../s
 import { appliesTheEdits } from '../../../src/operations/roll/containers/recreate.ts'
 import { doneSteps } from '../../../src/operations/roll/resume/progress.ts'
 import type { RollJournal, Unplanned } from '../../../src/operations/roll/work.ts'
+import { rollView } from '../../helpers/builders/roll-view.ts'
 
 const member = (id: number) => ({ id, name: `server ${id}`, ready: true })
 const SERVICE = { recreate: 'up zoo1', hasNewImage: false, changedVariables: [] }
@@ -149,7 +151,8 @@ test.each([
 test('a resumed upgrade skips a member that the platform has upgraded meanwhile', async () => {
   const journal = { entries: [], data: { steps: [1, 2].map((id) => ({ phase: 0, id })) } }
   const phases = [{ isDone: ({ id }: { id: number }) => id === 2 }]
-  const roll = { members: [member(1), member(2)], kind: { kind: 'roll upgrade', phases } }
+  const first = rollView({ states: 'LFF' })
+  const roll = { members: first.members, observer: { first }, kind: { kind: 'roll upgrade', phases } }
   expect([...(await doneSteps(journal as unknown as RollJournal, roll as unknown as Unplanned))]).toEqual([2])
 })
 

@@ -3,6 +3,7 @@
 import { type Journal, progressOf } from '../../../change/ensemble/journal.ts'
 import { regressionOf } from '../../../change/restart/aspects.ts'
 import { compareWith } from '../../../change/restart/compare-baseline.ts'
+import { rejoinBlocker } from '../../../change/restart/rejoin-gate.ts'
 import { hasRestarted, type Trace, traceOf } from '../../../change/restart/trace.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
 import type { Baseline } from '../../../ensemble/restart/compare.ts'
@@ -29,10 +30,15 @@ export async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<
   for (const [i, { id, phase }] of journal.data.steps.entries()) {
     const member = roll.members.find((candidate) => candidate.id === id)
     const isUntouched = !attempts.some(({ step }) => step === i + 1)
-    const isUpgraded = roll.kind.kind === 'roll upgrade' && member?.ready && roll.kind.phases[phase]!.isDone?.(member)
-    if (isUntouched && isUpgraded) done.add(i + 1)
+    const isUpgraded = roll.kind.kind === 'roll upgrade' && member && roll.kind.phases[phase]!.isDone?.(member)
+    if (isUntouched && isUpgraded && isBack(member, undefined, roll)) done.add(i + 1)
   }
   return done
+}
+
+/** The other members are judged by the checks of the remaining steps, so the present view stands in for the earlier one. */
+function isBack({ id }: RollMember, baseline: Baseline | undefined, { observer: { first } }: Unplanned): boolean {
+  return rejoinBlocker(first, id, first, baseline?.hadSameVersion) === undefined
 }
 
 /** Only the last attempt at each step counts: the process may have changed because an earlier one was rolled back. */
@@ -60,12 +66,13 @@ async function hasSucceeded(
 ): Promise<boolean> {
   const plannedStep = journal.data.steps[step - 1]
   const member = roll.members.find(({ id }) => id === plannedStep?.id)
-  if (member === undefined || !member.ready || oldTrace === undefined) return false
+  const baseline = baselinesOf(journal).get(step)
+  if (member === undefined || oldTrace === undefined || !isBack(member, baseline, roll)) return false
 
   // `hasRestarted` returns undefined if the evidence is inconclusive. The step is then repeated.
   if (hasRestarted(oldTrace, await traceOf(member), member, isRestartRecorded) !== true) return false
   const phase = roll.kind.phases[plannedStep!.phase]!
-  return worksAsPlanned(member, phase, baselinesOf(journal).get(step), roll)
+  return worksAsPlanned(member, phase, baseline, roll)
 }
 
 /** Whether the phase's change is in effect on a restarted member, and what worked before still works. */
@@ -83,14 +90,15 @@ async function worksAsPlanned(
 
 /**
  * The baselines by step number, with which a repeated step is compared. Partial baselines are accepted, because earlier
- * zkops releases recorded only the login.
+ * zkops releases recorded only the login. They did not record the versions either, which normally agree.
  */
 export function baselinesOf({ entries }: Journal): ReadonlyMap<number, Baseline> {
   const baselines = new Map<number, Baseline>()
   for (const entry of entries) {
     if (entry.event !== 'begin') continue
-    const { ports, login, data, launch }: Baseline = entry.evidence ?? {}
-    if (ports || login || launch) baselines.set(entry.step, { ports, login, data, launch })
+    const { ports, login, data, launch, hadSameVersion = true }: Baseline = entry.evidence ?? {}
+    const measured = ports || login || launch ? { ports, login, data, launch } : {}
+    baselines.set(entry.step, { ...measured, hadSameVersion })
   }
   return baselines
 }

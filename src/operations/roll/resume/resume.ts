@@ -2,7 +2,7 @@
  * Resumes an interrupted roll:
  *
  * 1. The journal lists the completed steps, and identifies the old process of the member whose step had begun.
- * 2. That step counts as done if the member has a new process, is serving, has the roll's change in effect, and matches
+ * 2. That step counts as done if the member has a new process, is back (rejoin-gate.ts), has the roll's change in effect, and matches
  *    the baseline in the journal. Otherwise the step is repeated, which is harmless.
  * 3. The remaining steps run like any other roll, under the same journal.
  */
