@@ -1,6 +1,7 @@
 /* Whether a platform rewrites a member's zoo.cfg, and where its settings are changed instead. */
 import { hostname } from 'node:os'
 import { PROMETHEUS_PROVIDER } from '../config/prometheus.ts'
+import { capitalized } from '../support/capitalized.ts'
 import { quoted } from '../support/shell-words.ts'
 
 /** Where the start script of each image takes its settings from. */
@@ -31,14 +32,11 @@ const FLAG_SOURCES: Readonly<Record<string, string>> = {
  *
  *   file       the real path of the zoo.cfg
  *   host       the name of the host or container
- *   public     present if every user can read the file and enter all directories above it
  *   image      the container image, recognised by its paths; a key of SETTING_SOURCES
  *   mount      "POINT OPTIONS ROOT", once for each mount that contains the file
  */
 export const factsScript = (file: string): string => `file=$(readlink -f -- ${quoted(file)}); dir=$(dirname -- "$file")
 echo "file=$file"; echo "host=$(uname -n)"
-entered() { case $(ls -ld -- "$1") in ?????????[xt]*) [ "$1" = / ] || entered "$(dirname -- "$1")" ;; *) false ;; esac; }
-case $(ls -ld -- "$file") in ???????r*) entered "$dir" && echo public=yes ;; esac
 template() { [ -f "$1" ] && [ "$(readlink -f -- "$1")" != "$file" ] && echo "source=$1"; }
 [ -f /conf/env.sh ] && template /conf/zoo.cfg
 case $file in
@@ -79,6 +77,22 @@ export function metricsSwitchOf(facts: string): string {
 
 /** Whether the image builds zoo.cfg from the container's environment at every start. */
 export const followsEnvironment = (facts: string): boolean => factOf(facts, 'image') === 'confluent'
+
+const MANAGED_HEADER =
+  /^\s*#.*?\b(?:(ansible|puppet|chef|salt)[ -]managed|(?:managed|generated|maintained) (?:by|with|via) (ansible|puppet|chef|salt(?:stack)?|cfengine))\b/im
+
+/** The configuration management that a comment in a file names, such as Ansible. */
+function managerOf(text: string): string | undefined {
+  const [, before, tool = before] = MANAGED_HEADER.exec(text) ?? []
+  return tool === undefined ? undefined : capitalized(tool)
+}
+
+/** Continues a sentence whose subject is the file. Undefined unless a comment in it names its manager. */
+export function whyManaged(text: string): string | undefined {
+  const tool = managerOf(text)
+  if (tool === undefined) return undefined
+  return `is managed by ${tool}, according to a comment in it, so the next run of ${tool} would revert the change. Make the change there`
+}
 
 interface Regeneration {
   /** Continues a sentence whose subject is the file. */

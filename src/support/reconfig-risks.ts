@@ -16,5 +16,6 @@ export const ACCEPTABLE_RISKS = [
   'data-differs',
   'user',
   'jvm-flags',
+  'secret-readable',
   'heap',
 ] as const

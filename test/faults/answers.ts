@@ -27,7 +27,7 @@ type Question = readonly [Answer['kind'], string | false]
 
 /** These findings describe the test machine's load, the test's settings or its recent restarts, and not the state. */
 export const UNRELATED =
-  /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|clock|swap|lag)|^config\.super-digest|^roll\.secret-readable|two-voters|one-voter|\.downtime$|not-quiet|not-compared/
+  /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|clock|swap|lag)|^config\.super-digest|two-voters|one-voter|\.downtime$|not-quiet|not-compared/
 export const REFUSED = 5
 const LOGIN = '--auth-user super --password-file super.password'
 /** Without a state of its own, each check would report the restarts of the test. */

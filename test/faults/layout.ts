@@ -94,8 +94,7 @@ function optionsOf(layout: Layout, authority: OpensslCa): EnsembleOptions {
       ...(operatorTls && { tls: INVENTORY_TLS }),
     },
     async prepare(host) {
-      // `reconfig enable` warns if it would write the superuser's digest into a world-readable file.
-      if (topology === 'standalone') await host.must('rm /var/lib/zookeeper/myid && chmod o= /etc/zookeeper/zoo.cfg')
+      if (topology === 'standalone') await host.must('rm /var/lib/zookeeper/myid')
       if (hasSecure) await installClientStores(host, authority)
       if (!hasPlain) await host.write(WITHOUT_PLAIN_PORT, '')
     },

@@ -28,6 +28,8 @@ const RISKS = [
   'jvm-flags',
   'heap',
   'same-container',
+  'secret-readable',
+  'boot',
 ]
 
 /** Flags shared by all commands that start a rolling restart. */

@@ -14,7 +14,7 @@ export default class RollConfig extends OnlineChangeCommand {
   static override summary = 'Change zoo.cfg, the heap or JVM flags with a rolling restart.'
   static override description = [
     "Pass one zoo.cfg for all members, a directory with one for each (DIR/1/zoo.cfg), or --set to edit each member's file. --heap and --jvm-flag edit the file that its launcher reads. The plan shows the settings that change, with secrets hidden. Running values are checked after each restart. Members that need no change are skipped.",
-    'Each new file is parsed and linted first. zkops refuses (exit 5) a file that the server would reject or that is regenerated at start, a membership change, and a one-step switch of quorum TLS. A new lint error needs --accept with its code.',
+    'Each new file is parsed and linted first. zkops refuses (exit 5) a file that the server would reject or that a container or Ansible regenerates, a membership change, and a one-step switch of quorum TLS. A new lint error needs --accept with its code.',
     'If a member fails to rejoin, zkops restores its old files, starts it and stops the roll (exit 6). The printed undo command restores the other members.',
   ].join('\n\n')
   static override examples = [

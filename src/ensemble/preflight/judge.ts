@@ -30,7 +30,6 @@ import { judgeDisks } from './disks.ts'
 import { heapFits, type RiskVerdict, startsAtBoot, volumesLast } from './host-risks.ts'
 import { judgeLauncher, type LauncherEvidence } from './launcher.ts'
 import { judgeMembership } from './membership.ts'
-import { exposureWarning } from './rewritten-config.ts'
 import { judgeAccess } from './start-files.ts'
 
 export interface MemberEvidence extends LauncherEvidence {
@@ -209,7 +208,7 @@ function judgeConfigDirectory(id: number, next: NextStart): Outcome {
   const { configDir } = survey
   if (configDir?.writable.answer !== 'no') {
     const item = checkItem(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', UNKNOWN_USER)
-    return passIfExamined([item], exposureWarning(id, next))
+    return passIfExamined([item])
   }
   const problem = `server ${id} cannot store the membership in ${configDir.path}: ${configDir.writable.why}`
   const command = configDirectoryCommand(survey)

@@ -171,7 +171,7 @@ export function withJoining<Work extends ReconfigWork>(work: Work, joining: Join
 export async function workOf(
   seen: EnsembleObservation,
   committed: CommittedConfig,
-  { plan: { plan, requests, undoKind }, leaving }: CheckedPlan,
+  { plan: { plan, requests, undoKind }, leaving, secrets }: CheckedPlan,
   { accept, stop = false }: Pick<ReconfigOptions, 'accept' | 'stop'>,
   signal: AbortSignal,
 ): Promise<ReconfigWork<ReconfigBase>> {
@@ -188,6 +188,7 @@ export async function workOf(
     seen,
     accept,
     leaving,
+    secrets,
     stops,
     resumed: null,
     signal,

@@ -10,6 +10,7 @@ import { applyStrict, type PlannedChange, prechecks } from './checks/ensemble-ch
 import { preflightChecks } from './checks/host-checks.ts'
 import { joinerChecks, movedChecks } from './checks/joiner-checks.ts'
 import { pathChecks } from './checks/paths.ts'
+import { judgeSecrets, type SecretJudgement } from './checks/secrets.ts'
 import type { Joining } from './install/install.ts'
 import type { CurrentState } from './observe/current-state.ts'
 import { observeJoiners } from './observe/locate.ts'
@@ -29,6 +30,7 @@ export interface CheckedPlan {
   readonly prechecks: readonly PreCheck[]
   readonly refused: Refusal | null
   readonly findings: readonly Finding[]
+  readonly secrets: SecretJudgement
   /** The members that the change removes. */
   readonly leaving: readonly ObservedMember[]
 }
@@ -56,7 +58,10 @@ export async function planAndCheck(
   const leavingIds = new Set([...committed.membership.servers.keys()].filter((id) => !finalMembership.servers.has(id)))
 
   const change = { committed, path, leaving: leavingIds, joiners }
-  const checks = await runChecks(seen, change, { wanted, currentState }, { accept, strict }, signal)
+  const [checks, secrets] = await Promise.all([
+    runChecks(seen, change, { wanted, currentState }, { accept, strict }, signal),
+    judgeSecrets(seen, change, accept, signal),
+  ])
 
   // A change in progress elsewhere also fails other checks, so its lock is reported before them. Only the risk of
   // losing unsaved data (`refused.forgetful`) ranks higher.
@@ -66,10 +71,16 @@ export async function planAndCheck(
     firstRefusalIn(checks, PERMANENT_REFUSALS) ??
     plan.refused ??
     installing?.refused ??
-    firstRefusalIn(checks)
-  const findings = [...checks.flatMap(warningOf), ...seen.findings, ...(installing?.findings ?? [])]
+    firstRefusalIn(checks) ??
+    secrets.refused
+  const findings = [
+    ...checks.flatMap(warningOf),
+    ...secrets.findings,
+    ...seen.findings,
+    ...(installing?.findings ?? []),
+  ]
   const removedMembers = seen.overview.members.filter((member) => leavingIds.has(idOf(member)!))
-  return { plan, prechecks: checks, refused, findings, leaving: withSuccessors(removedMembers, installing) }
+  return { plan, prechecks: checks, refused, findings, secrets, leaving: withSuccessors(removedMembers, installing) }
 }
 
 /** Returns the checks in the order in which they are shown. */

@@ -102,9 +102,10 @@ export const RECONFIG_FINDINGS = {
   },
   'reconfig.secret-readable': {
     summary: 'The membership change makes a secret in zoo.cfg readable by all users.',
-    cause: 'Each server replaces its zoo.cfg with a new file, whose mode follows from the umask of the server.',
-    evidence: 'The member, the file, the umask and the settings.',
-    remedy: 'First close the directory of zoo.cfg to other users (chmod o-rwx), or run the server with UMask=0077.',
+    cause:
+      '--accept secret-readable was passed, and zkops cannot close the directory in which a server rewrites zoo.cfg.',
+    evidence: 'The member, the directory and the settings.',
+    remedy: 'See: zkops explain refused.secret-readable',
     source: 'QuorumPeerConfig.editStaticConfig',
   },
   'reconfig.disk': {

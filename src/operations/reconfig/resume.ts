@@ -115,7 +115,8 @@ export async function planResume(
     joining,
   )
   const draft = { ...planned.plan.plan, kind: KIND, undo }
-  const work = withJoining({ ...commonWork, seen: input.seen, draft, requests: planned.plan.requests }, joining)
+  const { requests } = planned.plan
+  const work = withJoining({ ...commonWork, seen: input.seen, draft, requests, secrets: planned.secrets }, joining)
   return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
 }
 

@@ -36,8 +36,8 @@ import type { RollApplied, RolledMember, RollJournal, RollTiming, RollWork } fro
 export function applyRoll(work: RollWork): Promise<RollApplied> {
   const { plan, kind, resumed, signal } = work
   const name = ensembleName(work.found.target)
-  const { steps, settleMs, waitMs, bootMs, exec = null, to = null, accept, rollback } = work
-  const data = { steps, settleMs, waitMs, bootMs, exec, to, accept, rollback, kind: kind.data ?? null }
+  const { steps, settleMs, waitMs, bootMs, exec = null, to = null, accept, rollback, pathChanges } = work
+  const data = { steps, settleMs, waitMs, bootMs, exec, to, accept, rollback, pathChanges, kind: kind.data ?? null }
   const change: OnlineChange<RollJournal> = {
     head: {
       kind: 'roll',

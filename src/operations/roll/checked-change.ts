@@ -1,6 +1,6 @@
 /*
  * Plans a new roll, and decides whether it may run. The first refusal wins: another unfinished change, the commands
- * that restart the members, the checks of the ensemble and its hosts, and then the client ports.
+ * that restart the members, the checks of the ensemble and its hosts, and then the client ports and the secrets.
  */
 
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
@@ -22,6 +22,7 @@ import { pendingSettings } from './checks/pending-settings.ts'
 import { rollFinding } from './findings.ts'
 import type { Surveys } from './members/member-facts.ts'
 import { orderedSteps, requireCommands, rollPlan } from './plan.ts'
+import { judgeSecrets } from './secrets.ts'
 import type { RollWork, Unplanned } from './work.ts'
 
 /** `executors` judges the members' restart commands, and `pending` a new server list in their files. */
@@ -36,7 +37,8 @@ export async function checkedChange(
   const ids = [...new Set(steps.map(({ id }) => id))]
   const membersToRestart = members.filter(({ id }) => ids.includes(id))
   const settingFindings = await pendingSettings(membersToRestart, surveys, roll)
-  const plan = rollPlan(steps, settingFindings, roll)
+  const { pathChanges, ...secrets } = await judgeSecrets(executors.refused ? [] : membersToRestart, surveys, roll)
+  const plan = rollPlan(steps, settingFindings, { ...roll, pathChanges })
 
   const unfinished = await unfinishedJournals(ensembleName(found.target))
   const findings = [
@@ -61,11 +63,12 @@ export async function checkedChange(
 
   requireCommands(steps, roll)
   const ports = await judgeClientPorts(ids, surveys, roll)
-  if (ports.refused !== null) return refusedChange(plan, ports.refused, findings)
-  findings.push(...ports.findings)
+  const lateRefusal = ports.refused ?? secrets.refused
+  if (lateRefusal !== null) return refusedChange(plan, lateRefusal, findings)
+  findings.push(...ports.findings, ...secrets.findings)
   if (steps.length > 0) findings.push(...executors.findings, ...judgement.findings, ...settingFindings)
 
-  const work: RollWork = { ...roll, plan, steps, done: new Set(), resumed: null, outage }
+  const work: RollWork = { ...roll, plan, steps, pathChanges, done: new Set(), resumed: null, outage }
   return { plan: checkedPlan(plan, judgement), refused: null, findings, apply: () => applyRoll(work) }
 }
 

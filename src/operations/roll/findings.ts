@@ -62,19 +62,12 @@ export const ROLL_FINDINGS = {
     source: 'QuorumPeerConfig.editStaticConfig',
   },
   'roll.config-generated': {
-    summary: 'The platform regenerates zoo.cfg, so zkops can preview the change but not apply it.',
-    cause: 'A start script builds the file from environment variables or a resource, or the file is mounted read-only.',
+    summary: 'Something else regenerates zoo.cfg, so zkops can preview the change but not apply it.',
+    cause:
+      'A start script builds the file from environment variables or a resource, the file is mounted read-only, or configuration management owns it.',
     evidence: 'The file, and where its settings come from.',
     remedy: 'If the detection is wrong, pass --accept regenerated.',
     source: 'zkops help roll',
-  },
-  'roll.no-effect': {
-    summary: 'The only change of the roll is a key that no server reads.',
-    cause: 'The key is misspelled, or is a setting of the JVM, such as the heap size, which zoo.cfg cannot set.',
-    evidence: 'The keys.',
-    remedy:
-      'For the heap, pass --heap SIZE instead of --set. For other JVM flags, pass --jvm-flag FLAG or --unset-jvm-flag FLAG.',
-    source: 'zkops help heap',
   },
   'roll.heap': {
     summary: 'The new heap is large for the memory, or small for the tree.',
@@ -85,19 +78,11 @@ export const ROLL_FINDINGS = {
   },
   'roll.heap-not-applied': {
     summary: 'The heap size of a profile is not applied.',
-    cause: "No file of the member's launcher can carry it, as in a container.",
+    cause: "--accept heap was passed, and no file of the member's launcher can carry it, as in a container.",
     evidence: 'The members, and where their flags are set.',
     remedy:
       'Set the heap there, and apply it with "zkops roll restart". A container must be recreated (zkops help roll).',
     source: 'zkops help heap',
-  },
-  'roll.secret-flag': {
-    summary: 'A new JVM flag contains a secret.',
-    cause: 'The arguments of a process are visible to all users of its host.',
-    evidence: 'The name of the flag.',
-    remedy:
-      'Put the setting into a private zoo.cfg. From 3.8 on, passwordPath can name a file with the password of a store.',
-    source: 'zkops help secure-an-ensemble',
   },
   'roll.port-closes': {
     summary: 'The roll closes a client port.',
@@ -108,19 +93,17 @@ export const ROLL_FINDINGS = {
   },
   'roll.port-stays-open': {
     summary: 'Removing clientPort does not close the plaintext port.',
-    cause: 'A server also opens the client port at the end of its server.N entry.',
+    cause: '--accept client-port was passed. A server also opens the client port at the end of its server.N entry.',
     evidence: 'The members.',
     remedy: 'Remove the port from the entries too. See: zkops help secure-an-ensemble',
     source: 'QuorumPeerConfig.setupClientPort',
   },
   'roll.secret-readable': {
-    summary: 'The roll writes a secret into a file that all users can read.',
-    cause:
-      'The new zoo.cfg keeps the mode of the old one. With reconfigEnabled, the server replaces the file with its own umask, so a private mode does not last.',
-    evidence: 'The members and the settings.',
-    remedy:
-      "First give the directory of zoo.cfg to the server's user or group, and close it to others (chmod o-rwx DIR). That lasts when the server rewrites the file. From 3.8 on, passwordPath can name a private file with a store's password.",
-    source: 'zkops help secure-an-ensemble',
+    summary: 'The roll makes a secret readable by all users of a host.',
+    cause: '--accept secret-readable was passed, and the secret is in a JVM flag or in a file that zkops cannot close.',
+    evidence: 'The member and the settings.',
+    remedy: 'See: zkops explain refused.secret-readable',
+    source: 'zkops help roll',
   },
   'roll.same-container': {
     summary: 'A restart does not apply a new image or environment.',
@@ -134,13 +117,6 @@ export const ROLL_FINDINGS = {
     cause: 'The files are on another machine or need variables of the shell, or "docker compose" is not installed.',
     evidence: 'The files, according to the labels of the containers.',
     remedy: 'If they were edited, pass an --exec that recreates a container.',
-    source: 'zkops help roll',
-  },
-  'roll.config-not-persistent': {
-    summary: 'The new zoo.cfg lasts only as long as the container.',
-    cause: "The file is in the container's own layer or in an anonymous volume, which a restart keeps.",
-    evidence: 'The members.',
-    remedy: 'Make the same change in the environment variables or the image of the container, or mount the directory.',
     source: 'zkops help roll',
   },
   'roll.upgrade-java': {

@@ -4,12 +4,13 @@ import { planStepOf } from '../../change/install/job.ts'
 import { configText } from '../../change/restart/config-text.ts'
 import { inRestartOrder } from '../../change/restart/order.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
+import { closingText, type Protection, reopeningText } from '../../change/secrets/protection.ts'
 import { type MemberAction, type MemberActions, restartActions } from '../../ensemble/member-actions.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { LOSES_NOTHING, makePlan, type PlanStep } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
-import type { RollStep, RollWork, Unplanned } from './work.ts'
+import type { PathChanges, RollKind, RollStep, RollWork, Unplanned } from './work.ts'
 
 export function orderedSteps({ kind, members, observer }: Unplanned): RollStep[] {
   return kind.phases.flatMap(({ isDone }, phase) => {
@@ -53,7 +54,8 @@ export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly
 }
 
 /** The plan step quotes its commands verbatim. */
-function describeStep({ phase, id }: RollStep, { kind, actions, members, observer }: Unplanned): Omit<PlanStep, 'n'> {
+function describeStep({ phase, id }: RollStep, roll: Unplanned): Omit<PlanStep, 'n'> {
+  const { kind, actions, members, observer, pathChanges } = roll
   const { verb, detail, actions: phaseActions } = kind.phases[phase]!
   const member = members.find((candidate) => candidate.id === id)!
   const commands = (phaseActions?.(member) ?? restartCommandsToShow(member, actions)).map(({ text }) => text)
@@ -61,8 +63,18 @@ function describeStep({ phase, id }: RollStep, { kind, actions, members, observe
   // The role explains the restart order. It is shown only in the first phase, because later leaders are not known yet.
   if (phase === 0) parts.push(member.ready ? roleText(member, observer.first) : `${member.state}, so first`)
   if (detail !== undefined) parts.push(detail(member))
+  if (pathChanges !== undefined && isFirstPhaseOf(member, phase, kind)) parts.push(...pathChangeTexts(id, pathChanges))
   parts.push(`runs: ${commands.join(' ; ')}`)
   return { action: verb, target: `${member.name} (${member.address.host})`, detail: parts.join('; '), reversible: true }
+}
+
+export function isFirstPhaseOf(member: RollMember, phase: number, { phases }: RollKind): boolean {
+  return phases.slice(0, phase).every(({ isDone }) => isDone?.(member) === true)
+}
+
+function pathChangeTexts(id: number, { closing, reopening }: PathChanges): readonly string[] {
+  const isOwn = (protection: Protection): boolean => protection.id === id
+  return [...closing.filter(isOwn).map(closingText), ...reopening.filter(isOwn).map(reopeningText)]
 }
 
 /**

@@ -7,10 +7,12 @@ import { compareWith } from '../../change/restart/compare-baseline.ts'
 import { haveSameVersion } from '../../change/restart/rejoin-gate.ts'
 import { traceOf } from '../../change/restart/trace.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../../change/restart/view.ts'
+import { reopenPaths } from '../../change/secrets/protection.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { hostOf } from './members/host-access.ts'
 import { waitUntilReachable } from './next-restart.ts'
 import { type Attempt, restartMember, type Step } from './step.ts'
 import type { RolledMember, RollPhase, RollStep, RollWork } from './work.ts'
@@ -78,6 +80,8 @@ export class RestartQueue {
       run: async () => {
         outcome = await restartMember(attempt, trace, work, this.#journal)
         await this.#verify(attempt, phase, outcome.view)
+        const undone = work.pathChanges?.reopening.find(({ id }) => id === member.id)
+        if (undone !== undefined) await reopenPaths(hostOf(member, work), undone)
         return { commandsMs: outcome.rolled.commandsMs, readyMs: outcome.rolled.readyMs }
       },
       after: () => this.#complete(plannedStep, attempt, outcome),

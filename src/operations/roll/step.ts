@@ -13,8 +13,10 @@ import { runAction } from '../../change/restart/commands.ts'
 import { NO_EVIDENCE, type ProcessCheck, runRestart } from '../../change/restart/run-restart.ts'
 import type { Trace } from '../../change/restart/trace.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
+import { closePaths } from '../../change/secrets/protection.ts'
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
+import { hostOf } from './members/host-access.ts'
 import type { RolledMember, RollWork } from './work.ts'
 
 export interface Attempt {
@@ -44,6 +46,8 @@ export async function restartMember(
   const { kind, steps: rollSteps, actions, signal } = work
   const phase = kind.phases[rollSteps[n - 1]!.phase]!
   const commands = phase.actions?.(member) ?? actions.restart(actionMember(member))
+  const protection = work.pathChanges?.closing.find(({ id }) => id === member.id)
+  if (protection !== undefined) await closePaths(hostOf(member, work), protection)
   await phase.before?.(member)
 
   const run = (action: MemberAction) => runAction(action, member.answer === null, signal)

@@ -4,6 +4,7 @@ import type { Journal } from '../../change/ensemble/journal.ts'
 import type { Phase } from '../../change/install/job.ts'
 import type { RestartEnv, RestartWork } from '../../change/restart/commands.ts'
 import type { RollMember, RollView } from '../../change/restart/view.ts'
+import type { Protection } from '../../change/secrets/protection.ts'
 import type { Release } from '../../config/release.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberAction } from '../../ensemble/member-actions.ts'
@@ -136,6 +137,12 @@ export interface RollStep {
   readonly id: number
 }
 
+/** The paths that a roll closes to other users, and those of an earlier roll that it opens again. */
+export interface PathChanges {
+  readonly closing: readonly Protection[]
+  readonly reopening: readonly Protection[]
+}
+
 /** The data that a roll stores in its journal. */
 export interface RollData {
   readonly steps: readonly RollStep[]
@@ -145,7 +152,8 @@ export interface RollData {
   readonly bootMs?: number
   readonly exec: string | null
   readonly to: string | null
-  /** These two fields are missing in journals of earlier releases. */
+  /** These three fields are missing in journals of earlier releases. */
+  readonly pathChanges?: PathChanges | undefined
   readonly accept?: readonly string[]
   readonly rollback?: boolean
   /** The data that is specific to the kind of roll. */
@@ -175,6 +183,7 @@ export interface RollWork extends RollEnv, RestartWork {
   readonly exec: string | undefined
   readonly to: string | undefined
   readonly rollback: boolean
+  readonly pathChanges?: PathChanges | undefined
   readonly resumed: RollJournal | null
   /** The baselines that earlier attempts recorded, by step number. */
   readonly baselines?: ReadonlyMap<number, Baseline>

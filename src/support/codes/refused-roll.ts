@@ -18,6 +18,16 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
       "A member cannot reach the quorum or election port of another, or resolves its own name to an address that the others do not use. zkops probes both ports in both directions between all voters, and a fault counts if it occurs twice. A roll also probes from an observer to the voters (to observerMasterPort, if set) when that observer or the leader restarts. A member with a static list is probed with the addresses that it will start with. No name may lead to another member. A member's own name must not resolve to a loopback or outdated address, unless it will start with quorumListenOnAllIPs=true. A fault never blocks starting a voter that is not serving, or restarting only a member that has lost its election listener. A membership change probes the new voters, and each observer that joins, changes or loses its leader, but no server that leaves or is down. It expects a refused connection on a follower's quorum port and on ports that are not yet in use. If no member can run probes, zkops tries the joiner's election port from this machine, and only a refused connection to a port that is not forwarded counts.",
     remedy: 'Find the fault with "zkops health network" and repair it, or pass --accept blocked-path.',
   },
+  'refused.boot': {
+    summary: 'A server would not start after the reboot of its host.',
+    cause: 'The restart command reboots the host, and the unit is not enabled or a data disk is not mounted at boot.',
+    remedy: 'Enable the unit, or add the disk to /etc/fstab. If something else starts the server, pass --accept boot.',
+  },
+  'refused.client-port': {
+    summary: 'A client port that the roll closes is in use, or would stay open.',
+    cause: 'Clients are connected to the port, or the server.N entries open it even without clientPort.',
+    remedy: 'Move the clients, and remove the port from the entries. To go ahead anyway, pass --accept client-port.',
+  },
   'refused.config': {
     summary: 'The configuration that a member would start with is invalid.',
     cause: 'The release would reject zoo.cfg, the server cannot read one of its files, or Java would reject a flag.',
@@ -141,10 +151,18 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     remedy: 'Make the change as the owner of the directory or as root.',
   },
   'refused.regenerated': {
-    summary: 'The edited zoo.cfg would not survive a restart.',
-    cause: 'A container or start script generates the file.',
+    summary: 'An edit of zoo.cfg or of the JVM flags would not last.',
+    cause:
+      'A start script or a new container generates the file, or a comment in it says that Ansible, Puppet, Chef or Salt manages it.',
     remedy:
       'Change its source, and apply it as the message says. If the detection is wrong, pass --accept regenerated. To change the members, use the replica count of the chart.',
+  },
+  'refused.secret-readable': {
+    summary: 'The change would let all users of a host read a secret.',
+    cause:
+      'JVM flags are visible in the process list. A new zoo.cfg keeps the mode of the old one, and a server with reconfigEnabled rewrites it with its own umask. zkops closes the file or its directory first, unless the server or another program might lose access.',
+    remedy:
+      'Put the secret into zoo.cfg, and let only the server read that file. With reconfigEnabled, give it a directory of its own, or run the server with UMask=0027. From 3.8 on, passwordPath can name a private file with the password of a store. Otherwise pass --accept secret-readable.',
   },
   'refused.other-volume': {
     summary: 'A new container would start without the data of the old one.',

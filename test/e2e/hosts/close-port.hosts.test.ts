@@ -45,9 +45,10 @@ describeInFull('closing the plaintext port', () => {
     await type(`zkops reconfig apply --servers ${entries.join(' ')} --accept no-client-part --execute`)
     await type("grep -v '^    tls: ' zkops.yaml >plain.yaml")
     expect(await type('zkops roll restart --inventory plain.yaml --execute', 5)).toContain('would close port 2181')
-    expect(await type('zkops roll restart --dry-run')).toContain(`from ${witness.host.address}`)
+    expect(await type('zkops roll restart --dry-run', 5)).toContain(`from ${witness.host.address}`)
 
     witness.reconnectWith({ 'witness.port': String(SECURE_PORT) })
+    await expect.poll(() => type('zkops roll restart --dry-run || :'), { timeout: 120_000 }).not.toContain('refused')
     await type('zkops roll restart --settle 1s --execute')
     expect(await Promise.all(IDS.map((id) => witness.canUse(id, PLAIN_PORT)))).toEqual([false, false, false])
     for (const id of IDS) expect(await witness.read(id)).toEqual({ lost: [], voters: IDS })

@@ -19,8 +19,7 @@ function trueWarnings(name: DeploymentName, args: string): readonly string[] {
   // The class path of Debian's package has no SLF4J binding, so its server logs nothing.
   if (args.startsWith('diagnose')) return name === 'debian' ? ['diagnose.not-collected'] : []
   if (!args.startsWith('roll config')) return []
-  if (DEPLOYMENTS[name].isRewritten) return ['roll.config-generated']
-  return name === 'official' ? ['roll.config-not-persistent'] : []
+  return DEPLOYMENTS[name].isRewritten || name === 'official' ? ['roll.config-generated'] : []
 }
 
 /** The warnings and errors anywhere in a result. */

@@ -45,7 +45,7 @@ const CASES = [
   ['forking', '/opt/apache-zookeeper-bin/conf/java.env'],
   ['manual', '/srv/apache-zookeeper-bin/conf/java.env'],
   ['debian', '/etc/default/zookeeper'],
-  ['ansible', '/etc/sysconfig/zookeeper'],
+  ['ansible', '/etc/zookeeper/java.env'],
 ] as const
 
 describeOnHosts('the heap and the flags', () => {
@@ -100,7 +100,9 @@ describeInFull('a change of flags', () => {
     await ensemble.stop(2)
     await ensemble.leader(1, 3)
     await ensemble.serving(1, 3)
-    await roll(ensemble, `config --heap 256m --unset-jvm-flag ${SITE_FLAG} --settle 100ms --execute`)
+    const removal = `config --heap 256m --unset-jvm-flag ${SITE_FLAG} --settle 100ms --execute`
+    expect((await roll(ensemble, removal, 5)).refused.code).toBe('refused.regenerated')
+    await roll(ensemble, `${removal} --accept regenerated`)
     expect(await heaps()).toEqual(Array(3).fill('-Xms256m -Xmx256m'))
     expect(await witness.writes(60_000)).toBe(true)
     for (const id of ensemble.ids) expect((await witness.read(id)).lost).toEqual([])
@@ -166,7 +168,7 @@ describeInFull('a change of flags', () => {
     const dropIn = `[Service]\nEnvironment=_JAVA_OPTIONS=-Xmx200m\nExecStart=\nExecStart=${java} ${main}\n`
     const prepare = (host: Host) => host.write('/etc/systemd/system/zookeeper.service.d/java.conf', dropIn)
     await using ensemble = await deployLayout('ansible', { members: 1, prepare })
-    await roll(ensemble, `config --heap 256m --jvm-flag -Da=b ${SINGLE}`)
+    await roll(ensemble, `config --heap 256m --jvm-flag -Da=b --accept regenerated ${SINGLE}`)
     expect(await commandLine(ensemble.host(1))).toContain('-Da=b')
     expect(await ensemble.host(1).must('cat /proc/$(pgrep -x java)/environ')).toContain('_JAVA_OPTIONS=-Xmx256m\0')
   })
@@ -237,7 +239,7 @@ describeInFull('a change of flags', () => {
     expect(await commandLine(host)).toEqual(original)
   })
 
-  test("is a warning for a profile, and else refused, if exec cannot read the unit's files", TIMEOUT, async () => {
+  test("is refused, also for a profile, if exec cannot read the unit's files", TIMEOUT, async () => {
     await using ensemble = await deployLayout('ansible', { members: 1 })
     const generated = await ensemble.zkops(
       'config generate --profile small --ram 1GiB --inventory zkops.yaml --output tuned --execute',
@@ -251,7 +253,9 @@ describeInFull('a change of flags', () => {
     const denied = expect.stringContaining('cannot read /etc/sysconfig/zookeeper')
     const { refused } = await roll(ensemble, `config --heap 256m ${SINGLE}`, 5)
     expect(refused).toMatchObject({ code: 'refused.not-writable', why: denied })
-    const { findings } = await roll(ensemble, `${/zkops roll config .*/.exec(generated.stdout)![0]} --execute`)
+    const profile = `${/zkops roll config .*/.exec(generated.stdout)![0]} --execute`
+    expect((await roll(ensemble, profile, 5)).refused).toMatchObject({ why: denied })
+    const { findings } = await roll(ensemble, `${profile} --accept heap`)
     expect(findings).toContainEqual(expect.objectContaining({ code: 'roll.heap-not-applied', message: denied }))
   })
 

@@ -1,38 +1,62 @@
-/* Real servers replace a private zoo.cfg at each membership change. The plan warns of that, and its remedy works. */
+/* No change lets another user read a secret in zoo.cfg, although real servers rewrite that file with their umask. */
 import { expect, test } from 'vitest'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
-import { describeInFull } from '../../helpers/hosts/suite.ts'
+import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
 
-const CONFIG = '/opt/zookeeper/conf/zoo.cfg'
+const OPTIONS = { timeout: 900_000 }
+const PASSWORD = { 'ssl.keyStore.password': 'hunter2' }
+const SINGLE = '--accept downtime --settle 100ms --execute'
 
-describeInFull('a secret in a private zoo.cfg', () => {
-  test('is exposed by a membership change, unless the printed remedy is run', { timeout: 900_000 }, async () => {
-    const properties = { 'ssl.keyStore.password': 'hunter2' }
-    await using ensemble = await deployLayout('forking', { members: 2, reconfig: true, properties })
-    const makePrivate = (ids: readonly number[]) =>
-      Promise.all(ids.map((id) => ensemble.host(id).must(`chmod 600 ${CONFIG}`)))
-    const isPublic = async (id: number): Promise<boolean> =>
-      (await ensemble.host(id).run(`runuser -u nobody -- cat ${CONFIG}`)).exitCode === 0
-    const warningsOf = async (args: string) => {
-      const { stdout, stderr, exitCode } = await ensemble.zkops(`reconfig ${args} --json`)
+function probesOf(ensemble) {
+  const directory = ensemble.layout.config.replace(/[^/]*$/, '')
+  return {
+    async run(args: string) {
+      const { stdout, stderr, exitCode } = await ensemble.zkops(`${args.replace(/^zkops /, '')} --json`)
       expect(exitCode, stdout + stderr).toBe(0)
       expect(stdout).not.toContain('hunter2')
-      return JSON.parse(stdout).findings.filter(({ code }) => code === 'reconfig.secret-readable')
-    }
+      return JSON.parse(stdout)
+    },
+    /** The lines with secrets that an unprivileged user finds in zoo.cfg and its copies. */
+    async leaked(id: number): Promise<string> {
+      const search = `runuser -u nobody -- grep -hE 'hunter2|superDigest' ${ensemble.layout.config}*`
+      return (await ensemble.host(id).run(search)).stdout
+    },
+    modes: () => ensemble.host(1).must(`stat -L -c '%U:%G %a' ${directory} ${ensemble.layout.config}`),
+  }
+}
 
-    await makePrivate([1, 2])
+describeOnHosts('a secret in a private zoo.cfg', () => {
+  test('stays private through reconfig enable and its undo', OPTIONS, async () => {
+    await using ensemble = await deployLayout('forking', { members: 1, properties: PASSWORD })
+    const { run, leaked, modes } = probesOf(ensemble)
+    await ensemble.host(1).must(`chmod 600 ${ensemble.layout.config}`)
+    const original = await modes()
+
+    await run(`reconfig enable ${SINGLE}`)
+    expect(await leaked(1)).toBe('')
+    await run(`roll config --set reconfigEnabled= --set DigestAuthenticationProvider.superDigest= ${SINGLE}`)
+    expect([await leaked(1), await modes()]).toEqual(['', original])
+  })
+})
+
+describeInFull('a secret in zoo.cfg', () => {
+  test('stays private on the members and the joiner of a membership change', OPTIONS, async () => {
+    await using ensemble = await deployLayout('forking', { members: 2, reconfig: true, properties: PASSWORD })
+    const { run, leaked } = probesOf(ensemble)
+    await ensemble.onHosts([1, 2], `chmod 600 ${ensemble.layout.config}*`)
     await ensemble.addHost(3)
-    expect(await isPublic(1)).toBe(false)
-    expect(await warningsOf('add server.3=zk3 --install --execute')).toHaveLength(1)
-    expect(await isPublic(1)).toBe(true)
+    const { plan } = await run('reconfig add server.3=zk3 --install --execute')
+    expect(plan.steps.map(({ action }) => action).slice(0, 3)).toEqual(['protect', 'protect', 'install'])
+    expect(await Promise.all([1, 2, 3].map(leaked))).toEqual(['', '', ''])
+  })
 
-    const ids = [1, 2, 3]
-    await makePrivate(ids)
-    await ensemble.addHost(4)
-    const add = 'add server.4=zk4:2888:3888:observer --install'
-    const [{ message }] = await warningsOf(`${add} --dry-run`)
-    for (const id of [...ids, 4]) await ensemble.host(id).must(/sudo chmod [^;]+/.exec(message)![0])
-    expect(await warningsOf(`${add} --execute`)).toEqual([])
-    expect(await Promise.all([...ids, 4].map(isPublic))).toEqual([false, false, false, false])
+  test.each(['debian', 'confluent'] as const)("is not written into root's public file on %s", OPTIONS, async (name) => {
+    await using ensemble = await deployLayout(name, { members: 1 })
+    const { run, leaked, modes } = probesOf(ensemble)
+    const original = await modes()
+    const { undo } = await run(`roll config --set ssl.keyStore.password=hunter2 ${SINGLE}`)
+    expect(await leaked(1)).toBe('')
+    await run(`${undo} --execute`)
+    expect(await modes()).toBe(original)
   })
 })

@@ -103,7 +103,8 @@ describeInFull.each(['3.9', '3.10'])('the guide on %s', (release) => {
     const acl = await type(`zkops znode stat /app/${witness.names()[0]}`)
     expect([acl.includes('sasl'), acl.includes('world')]).toEqual([true, false])
 
-    expect(await follow(3)).toContain('stays open')
+    expect(await type('zkops roll config --set clientPort= --dry-run', 5)).toContain('stays open')
+    await follow(3)
     await addFields()
     for (const id of IDS) expect(await witness.canUse(id, PLAIN_PORT)).toBe(false)
     // The restarts and a loaded machine can cause warnings.

@@ -418,20 +418,3 @@ test('a member with reconfigEnabled adopts a membership that no server reports',
   const member = given.surveyedMember(1, `${listing(1, 2, 3)}reconfigEnabled=true`)
   expect(adoptsMembership(nextStartFor(member), null, member.release)).toBe(true)
 })
-
-test.each([
-  ['ssl.keyStore.password=hunter2', 0o600, 0o755, 0o022, 'config-directory!'],
-  ['ssl.keyStore.password=hunter2', 0o600, 0o750, 0o022, ''],
-  ['ssl.keyStore.password=hunter2', 0o600, 0o755, 0o027, ''],
-  ['ssl.keyStore.password=hunter2', 0o644, 0o755, 0o022, ''],
-  ['snapCount=50000', 0o600, 0o755, 0o022, ''],
-])('the rewrite of a zoo.cfg with %s, case %#', (setting, fileMode, directoryMode, umask, expected) => {
-  const withModes = ({ survey }) => {
-    survey.paths.get('/conf/zoo.cfg').mode = fileMode
-    survey.paths.set('/conf', { mode: directoryMode })
-    survey.process.umask = umask
-  }
-  const changes = [line(setting), withModes, set('storesMembership', true)]
-  expect(judged(...changes)).toBe(expected)
-  expect(JSON.stringify(answersAfter(...changes))).not.toContain('hunter2')
-})

@@ -30,11 +30,11 @@ const list = (text: string): string[] => text.trim().split(/\s+/)
 
 /** These refusals print no zkops command. A test fails if it meets one that does. */
 export const WITHOUT_COMMAND: readonly string[] = list(`
-  acls-lost address-taken bad-arguments base-changed before-first busy config-read-only digest diverged epoch
+  acls-lost address-taken bad-arguments base-changed before-first boot busy config-read-only digest diverged epoch
   foreign-inventory fuzzy heap hold hole id id-taken inventory-alias java-version joiner-behind joiner-differs
   joiner-unreachable journal jvm-flag jvm-flags link lint locked maintenance-over member members-differ no-client-part
   no-election-port no-match no-quorum not-a-boundary not-in-line not-listed not-reached not-synced nothing-to-do
-  other-device other-ensemble other-place other-volume out-of-order pending releases-differ reused-id same-name server-directory
+  other-device other-ensemble other-place other-volume out-of-order pending releases-differ reused-id same-name secret-readable server-directory
   settings-differ shared-address shared-directory static-differs superuser-exists target-exists
   two-leaders two-participants two-voters undo-bundle unknown-id unknown-release upgrade-path upgrade-release
 `)
@@ -46,7 +46,7 @@ export const NOT_REQUIRED: Readonly<Record<string, readonly string[]>> = {
     nothing-valid overlap own-line-unknown rejected root-lost secret unproven
   `),
   'No check reports it.': ['below-two'],
-  'Its only command shows a page of help.': ['groups', 'loopback-host', 'release'],
+  'Its only command shows a page of help.': ['client-port', 'groups', 'loopback-host', 'release'],
   'Its only commands show help, or repeat the run with more access, as those of no-executor and not-writable do.':
     list(`
     executor not-seen other-user service superuser-unknown unknown-fact unverified-executor

@@ -226,6 +226,13 @@ describe('refusals', () => {
       'server 2 has version 0x7 instead of 0x100000000; server 2, missing: server.3=zk3',
     ],
     [
+      'a member that has lost reconfigEnabled',
+      { members: { 2: { membership: ours(LINES, 0n) } } },
+      'PRE4',
+      'refused.members-differ',
+      'server 2 has version 0x0, unlike that of the others. Set reconfigEnabled=true',
+    ],
+    [
       'a leader without reconfigEnabled',
       { members: { 3: { membership: ours(LINES, 0n) } } },
       'PRE5',

@@ -86,26 +86,21 @@ test.each([
   expect(why).toEqual(expected && expect.stringContaining(expected))
 })
 
-test('a zoo.cfg in the layer of a container that is only restarted is a warning', { tags: ['slow'] }, async () => {
+test('a zoo.cfg in the layer of a container is refused, even if the roll only restarts it', {
+  tags: ['slow'],
+}, async () => {
   await using hosts = await fakeHosts()
   // This mock of docker runs the command here, and gives it the host name and the only mount of a container.
   const rewrite = `s|$(uname -n)|zk1|; s|"mount=$point .*" ;;|"mount=/ rw /" ;;|`
   const docker = `#!/bin/sh\nfor last; do :; done\nexec sh -c "$(printf %s "$last" | sed '${rewrite}')"\n`
   writeFileSync(`${hosts.dir}/docker`, docker, { mode: 0o755 })
   const planned = async (exec: string, here: string) => {
-    const { refused, findings } = await hosts.plan(
-      setting('snapCount=60000'),
-      { exec, restart: { here } },
-      { servers: [1] },
-    )
-    return [refused?.code, findings.some(({ code }) => code === 'roll.config-not-persistent')]
+    const { refused } = await hosts.plan(setting('snapCount=60000'), { exec, restart: { here } }, { servers: [1] })
+    return refused?.code
   }
-  expect(await planned('docker exec -i zk1 sh -c', 'docker restart zk1')).toEqual([undefined, true])
-  expect(await planned('docker exec -i zk1 sh -c', 'docker compose up --force-recreate')).toEqual([
-    'refused.regenerated',
-    false,
-  ])
-  expect(await planned('sh -c', 'true')).toEqual([undefined, false])
+  expect(await planned('docker exec -i zk1 sh -c', 'docker restart zk1')).toBe('refused.regenerated')
+  expect(await planned('docker exec -i zk1 sh -c', 'docker compose up --force-recreate')).toBe('refused.regenerated')
+  expect(await planned('sh -c', 'true')).toBeUndefined()
 })
 
 test('the plan for a directory of rewritten files fits one screen', { tags: ['slow'] }, async () => {

@@ -14,12 +14,12 @@ import { configKind } from '../../../src/operations/roll/config/config.ts'
 import { configRequest } from '../../../src/operations/roll/config/request.ts'
 import { flagDiffs } from '../../../src/operations/roll/jvm/diff.ts'
 import type { PlannedFlags } from '../../../src/operations/roll/jvm/draft.ts'
-import { findEdit } from '../../../src/operations/roll/jvm/edit.ts'
+import { findEdit, findLastingEdit } from '../../../src/operations/roll/jvm/edit.ts'
 import { heapProblem } from '../../../src/operations/roll/jvm/heap.ts'
 import { harmlessFlags } from '../../../src/operations/roll/jvm/java-trial.ts'
 import { readSavedStates } from '../../../src/operations/roll/jvm/saved.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
-import { fakeHosts, setting } from '../../helpers/mocks/fake-hosts.ts'
+import { fakeHosts } from '../../helpers/mocks/fake-hosts.ts'
 
 const MIB = 2 ** 20
 const request = (heap?: string, set: string[] = [], unset: string[] = []) => requestedFlags({ heap, set, unset })
@@ -185,6 +185,17 @@ describe('an edit', () => {
     expect(await findEdit(launcher, request('2g', ['-Xms2g']))).toMatchObject({ edits: new Map([['/own', after]]) })
   })
 
+  test('goes into another file than the one that Ansible manages', async () => {
+    const flagsAfter = (edits) => ['-Xmx1g', ...[...edits.values()].flatMap((text) => text.match(/-Xmx\w+/g))]
+    const launcher = deaf({
+      files: [file('/managed', 'environment', '# Ansible managed\nA="-Xmx1g"\n')],
+      command: { java: 'java', flags: ['-Xmx1g'] },
+      carriers: () => ['/managed', '/java.env'].map((path) => (_, flags) => new Map([[path, flags.join(' ')]])),
+      ask: async (edits) => ({ java: 'java', flags: flagsAfter(edits) }),
+    })
+    expect((await findLastingEdit(launcher, request('2g'))).edits).toEqual(new Map([['/java.env', '-Xmx2g']]))
+  })
+
   test.each([
     '-Dotel.exporter.otlp.headers=Authorization=hunter',
     "-Dheaders='Bearer hunter'",
@@ -259,17 +270,6 @@ describe('a roll', { tags: ['slow'] }, () => {
       why: expect.stringMatching(/container.*SERVER_JVMFLAGS/),
     })
     expect(flagSourceOf('image=strimzi')).toContain('jvmOptions')
-  })
-
-  test('whose only change no server reads says so first, and names the flags', async () => {
-    await using hosts = await fakeHosts()
-    const [first] = (await hosts.plan(setting('heap=2g'))).findings
-    expect(first).toMatchObject({
-      code: 'roll.no-effect',
-      remedy: expect.stringMatching(/--heap.*--jvm-flag.*--unset-jvm-flag/),
-    })
-    const { findings } = await hosts.plan(setting('heap=2g', 'snapCount=60000'))
-    expect(findings.map(({ code }) => code)).not.toContain('roll.no-effect')
   })
 })
 

@@ -150,25 +150,30 @@ test.each([
   ['ssl.keyStore.password=hunter2', '640', '755', false],
   ['ssl.keyStore.password=hunter2', '644', '750', false],
   ['snapCount=50000', '644', '755', false],
-])('%s in a file of mode %s and a directory of mode %s warns: %s', async (setting, mode, directoryMode, warns) => {
-  // All users can enter /tmp, which may not be true of the temporary directory of the tests.
-  const directory = mkdtempSync('/tmp/zkops-modes-')
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  chmodSync(directory, directoryMode)
-  await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${directory}/{id}.cfg`)
-  const servers = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888\n`).join('')
-  for (const [i, port] of members.ports.entries()) {
-    const file = join(directory, `${i + 1}.cfg`)
-    writeFileSync(file, `dataDir=${folder}\nclientPort=${port}\ninitLimit=10\nsyncLimit=5\n${servers}`)
-    chmodSync(file, mode)
-  }
-  const { findings } = await planOf(
-    members,
-    configKind(configRequest({ path: undefined, set: [setting] }), () => {}),
-  )
-  expect(findings?.some(({ code }) => code === 'roll.secret-readable')).toBe(warns)
-  expect(JSON.stringify(findings)).not.toContain('hunter2')
-})
+])(
+  '%s in a file of mode %s and a directory of mode %s needs protection: %s',
+  async (setting, mode, directoryMode, needsProtection) => {
+    // All users can enter /tmp, which may not be true of the temporary directory of the tests.
+    const directory = mkdtempSync('/tmp/zkops-modes-')
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    chmodSync(directory, directoryMode)
+    await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${directory}/{id}.cfg`)
+    const servers = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888\n`).join('')
+    for (const [i, port] of members.ports.entries()) {
+      const file = join(directory, `${i + 1}.cfg`)
+      writeFileSync(file, `dataDir=${folder}\nclientPort=${port}\ninitLimit=10\nsyncLimit=5\n${servers}`)
+      chmodSync(file, mode)
+    }
+    const { plan, refused } = await planOf(
+      members,
+      configKind(configRequest({ path: undefined, set: [setting] }), () => {}),
+    )
+    // Whether the user of a mock can be guessed depends on the user who runs the test.
+    const isProtected = refused?.code === 'refused.secret-readable' || plan.steps[0].detail.includes('to other users')
+    expect(isProtected).toBe(needsProtection)
+    expect(JSON.stringify([plan.steps, refused])).not.toContain('hunter2')
+  },
+)
 
 test.each([
   [['server.4=zk4:2888:3888'], 'refused.membership'],

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
 import type { Judgement } from '../../../src/ensemble/judge-route.ts'
 import { upgradeChanges } from '../../../src/operations/roll/upgrade/changes.ts'
+import { purgeRefusal } from '../../../src/operations/roll/upgrade/checks.ts'
 import { checkJava } from '../../../src/operations/roll/upgrade/java.ts'
 import { javaMajor } from '../../../src/support/java-version.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
@@ -90,6 +91,14 @@ test('a JAAS file in fips-mode and a purge interval that overflows get warnings'
   expect(warnings({ properties: { ...ADMIN_ON, 'zookeeper.autopurge.purgeInterval': '720' } })).toEqual([
     'roll.upgrade-purge',
   ])
+})
+
+test.each([
+  ['720', 'refused.config'],
+  ['596', undefined],
+])('an upgrade to 3.10 with a purge interval of %s hours: %s', (hours, code) => {
+  const { findings } = check({ properties: { 'zookeeper.autopurge.purgeInterval': hours } })
+  expect(purgeRefusal(findings)?.code).toBe(code)
 })
 
 test('an upgrade to release line 3.9 warns of the DIGEST-MD5 logins that its later releases refuse', () => {

@@ -1,7 +1,8 @@
 /*
  * Applies a planned membership change:
  *
- * 1. Under the locks, the state that the plan is based on is checked again. With --install, the joiners are started.
+ * 1. Under the locks, the state that the plan is based on is checked again. Directories with secrets are closed to
+ *    other users, and with --install, the joiners are started.
  * 2. Before each step, joiners are verified to be in sync by reading the newly written lock znode from them, and the
  *    preflight runs again.
  * 3. Each request is conditional on the version that the previous one produced. It is complete when the configuration
@@ -24,6 +25,8 @@ import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { Applied, Check, Plan, PlanBase } from '../../../support/change.ts'
 import { type ErrorCode, errorKind, isKind, ZkopsError } from '../../../support/errors.ts'
+import { noProgress } from '../../../support/progress.ts'
+import type { SecretJudgement } from '../checks/secrets.ts'
 import type { Joining } from '../install/install.ts'
 import { entriesOf } from '../observe/current-state.ts'
 import {
@@ -56,6 +59,8 @@ export interface ReconfigWork<Base extends PlanBase = PlanBase> extends Omit<Com
   /** The members that the whole change removes. */
   readonly leaving: readonly ObservedMember[]
   readonly stops: readonly Stop[]
+  /** Undefined if no request is left. */
+  readonly secrets?: SecretJudgement
   readonly joining?: Omit<Joining, 'after'> & { readonly after: readonly Phase[] }
   /** The journal being resumed, and the number of completed requests. */
   readonly resumed: { readonly journal: Journal; readonly done: number } | null
@@ -140,7 +145,7 @@ async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], ru
 /** Throws `stopped.*` if a phase fails. */
 async function runPhases(steps: readonly StepOf<'install' | 'record'>[], work: ReconfigWork, run: Run): Promise<void> {
   const halt = await run.steps(
-    steps.map(({ phase, n }) => ({ ...changeStepOf(phase, n, work.joining!.progress), unlocked: true })),
+    steps.map(({ phase, n }) => ({ ...changeStepOf(phase, n, work.joining?.progress ?? noProgress), unlocked: true })),
   )
   if (halt !== null) throw stoppedError(halt.error, stepsDoneText(steps[halt.index]!))
 }

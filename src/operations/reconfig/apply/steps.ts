@@ -22,12 +22,13 @@ export type MembershipStep = UnnumberedStep & { readonly n: number }
 
 export type StepOf<Kind extends MembershipStep['kind']> = MembershipStep & { readonly kind: Kind }
 
-export function stepsOf({ requests, stops, joining, resumed, seen }: ReconfigWork): readonly MembershipStep[] {
+export function stepsOf({ requests, stops, secrets, joining, resumed, seen }: ReconfigWork): readonly MembershipStep[] {
   const phaseSteps = (kind: 'install' | 'record', phases: readonly Phase[] = []): readonly UnnumberedStep[] =>
     phases.map((phase) => ({ kind, phase, shown: planStepOf(phase) }))
   const hasOnlyChecksLeft = resumed !== null && requests.length === 0
   const steps: readonly UnnumberedStep[] = [
-    ...phaseSteps('install', joining?.before),
+    ...phaseSteps('install', secrets?.phases),
+    ...phaseSteps('install', joining?.before(secrets?.protectJoiner)),
     ...requests.map((request) => ({ kind: 'request' as const, request, shown: requestStep(seen.name, request) })),
     ...(hasOnlyChecksLeft ? [{ kind: 'verify' as const, shown: VERIFY_STEP }] : []),
     ...stops.map((stop) => ({ kind: 'stop' as const, ...stop, shown: stopStep(stop) })),

@@ -7,6 +7,7 @@
 import { holderText, isStaleHolder } from '../../../change/ensemble/lock-znode.ts'
 import { hasBehavior } from '../../../config/patch-releases.ts'
 import { releaseOf } from '../../../config/release.ts'
+import { nameList } from '../../../ensemble/network/model.ts'
 import { QUESTIONS } from '../../../ensemble/preflight/answer.ts'
 import { sharedDifferences } from '../../../ensemble/shared-settings.ts'
 import { epochOf } from '../../../formats/zxid.ts'
@@ -182,6 +183,12 @@ function checkSameConfig({ configs, target }: EnsembleObservation, committed: Co
     ({ membership }) => membership?.version != null && differencesOf(membership, reference) !== null,
   )
   const version = hex64(committed.version)
+  // The committed configuration may have been read from such a member, so the others must not be named as different.
+  const staticIds = configs.filter(({ membership }) => membership?.version === 0n).map(({ id }) => id)
+  if (staticIds.length > 0 && configs.some(({ membership }) => Boolean(membership?.version))) {
+    const why = `the configuration of ${nameList(staticIds.map(String))} has version 0x0, unlike that of the others. Set reconfigEnabled=true there, and restart one member at a time`
+    return refused('PRE4', about, why, 'refused.members-differ')
+  }
   if (differingConfigs.length > 0) {
     const details = differingConfigs
       .map(({ id, membership }) => `server ${id} has version ${hex64(membership!.version!)}`)

@@ -25,11 +25,6 @@ const QUESTIONS_BY_CHECK: Readonly<
   data: ['data'],
 }
 
-const WARNING_CODES: Readonly<Record<string, 'reconfig.disk' | 'reconfig.secret-readable'>> = {
-  PRE7: 'reconfig.disk',
-  'dynamic file': 'reconfig.secret-readable',
-}
-
 /** Groups the answers of the preflight into checks. `before` is the current membership. */
 export function answerChecks(
   answers: readonly Answer[],
@@ -75,7 +70,7 @@ function preCheck(
   if (warnings.length > 0) {
     // What would be refused without --accept is a risk that the user has accepted.
     const isAcceptedRisk = firstRefusal(answers, []) !== null
-    const warningCode = WARNING_CODES[check] ?? 'reconfig.preflight'
+    const warningCode = check === 'PRE7' ? 'reconfig.disk' : 'reconfig.preflight'
     return warned(check, about, warnings.join('; '), isAcceptedRisk ? 'reconfig.accepted' : warningCode)
   }
   const examined = examinedIfPassed(answers)

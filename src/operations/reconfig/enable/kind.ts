@@ -26,6 +26,8 @@ type EnableData = KindData[typeof KIND]
 
 interface KindOptions {
   readonly sessions: Sessions
+  /** The superuser's password is a new one, which a refused roll does not store. */
+  readonly isPasswordNew: boolean
   readonly show: (diffs: readonly ConfigDiff[]) => void
 }
 
@@ -35,7 +37,8 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const buildConfig = ({ id }: RollMember, before: Uint8Array): Uint8Array | undefined =>
     edits.has(id) ? rewriteProperties(parseProperties(before), edits.get(id)!) : undefined
   // The edits may touch server.N entries. A member restarts even without edits, because its file may not be in effect.
-  const buildRoll = configKind({ config: buildConfig }, options.show, { membership: true, force: () => true })
+  const configOptions = { membership: true, force: () => true, showsDigest: !options.isPasswordNew }
+  const buildRoll = configKind({ config: buildConfig }, options.show, configOptions)
   const configRoll = await buildRoll(env)
   const standalone = restarts.find(({ member }) => member.state === 'standalone')
   const myid = standalone === undefined ? {} : await planMyid(standalone, env)
@@ -46,11 +49,19 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const undoCommand = undoOf(restarts, env.members.length, env.flags)
   return {
     ...asEnableKind(configRoll, data, env, options.sessions),
-    refused: myid.refused ?? configRoll.refused ?? null,
+    refused: myid.refused ?? withLoginAdvice(configRoll.refused ?? null, options),
     findings: [...warnings, ...(configRoll.findings ?? [])],
     undo: downtime ? manualUndo : (undoCommand ?? `${NOTHING_TO_UNDO}: no file changes`),
     isUndoManual: downtime || undoCommand === undefined,
   }
+}
+
+/** A digest is of use to the operator only if the password is known. */
+function withLoginAdvice(refused: Refusal | null, { isPasswordNew }: KindOptions): Refusal | null {
+  if (refused?.code !== 'refused.regenerated' || !isPasswordNew) return refused
+  const advice =
+    'For the value of SECRET, write a new password to FILE, and add --auth-user super --password-file FILE to this command'
+  return { ...refused, why: `${refused.why}\n${advice}` }
 }
 
 /** The new files already contain the digest, so a resume needs the password only for the final check. */

@@ -132,7 +132,11 @@ async function prepareRestarts(enabling: Enabling, context: TaskContext): Promis
     const show = (diffs: readonly ConfigDiff[]): void => {
       files = diffs
     }
-    return enableKind(plan.restarts, env, { sessions: verifyingSessions, show })
+    return enableKind(plan.restarts, env, {
+      sessions: verifyingSessions,
+      isPasswordNew: superuser?.exists === false,
+      show,
+    })
   })
   if (resultWithoutRoll !== undefined && change.refused === null) return resultWithoutRoll
   const explained = await withChartAdvice(change, target, context.signal)

@@ -18,6 +18,7 @@ import { hostNotes } from '../../install/host-notes.ts'
 import { configNameRefusal, hostsRefusal, platformRefusal } from '../../install/host-refusals.ts'
 import { examineHost, factsOf, type InstallOptions, type NewServer, serverWork } from '../../install/hosts.ts'
 import { installEmpty, installText, startPhase } from '../../install/steps.ts'
+import type { JoinerProtection } from '../checks/secrets.ts'
 import type { MemberObservation } from '../observe/current-state.ts'
 import { observeJoiners } from '../observe/locate.ts'
 import type { EnsembleObservation } from '../observe/observe.ts'
@@ -38,7 +39,7 @@ export interface Joining {
   readonly notes: readonly string[]
   readonly record: InstallRecord
   /** The phases before the first request. */
-  readonly before: readonly Phase[]
+  before(protect: JoinerProtection | undefined): readonly Phase[]
   /** Those after the change. `removed` are the former members that no longer run. */
   after(removed: readonly number[]): readonly Phase[]
   readonly progress: Progress
@@ -86,7 +87,7 @@ export async function prepareJoining(
     ],
     notes: hostNotes(servers),
     record: { servers: inventoryEntries, paths: servers.map(({ installer }) => pathsOfInstaller(installer)), waitMs },
-    before: servers.flatMap((server) => installPhases(server, work)),
+    before: (protect) => servers.flatMap((server) => installPhases(server, work, protect)),
     after: (removed) => recordPhases(target, inventoryEntries, removed),
     progress,
   }
@@ -144,9 +145,18 @@ function unfitHostRefusal(
   )
 }
 
-function installPhases(server: NewServer, work: ServerWork): readonly Phase[] {
+function installPhases(server: NewServer, work: ServerWork, protect: JoinerProtection | undefined): readonly Phase[] {
+  const { confDir, configName } = pathsOfInstaller(server.installer)
+  const config = `${confDir}/${configName}`
+  // The installation keeps the mode of an existing directory, and gives a new one the mode that a member had before.
+  const install = async (): Promise<void> => {
+    await protect?.(server.executor, config)
+    await installEmpty(server, work)
+    await protect?.(server.executor, config)
+  }
+  const closing = protect === undefined ? '' : `; keeps ${confDir} closed to other users`
   return [
-    phase('install', siteName(server), installText(server), () => installEmpty(server, work)),
+    phase('install', siteName(server), installText(server) + closing, install),
     startPhase([server], work, { mayRun: false }),
   ]
 }

@@ -11,6 +11,7 @@ import { makePlan, type Plan, type Refusal, withNotes } from '../../../support/c
 import { judgeContainers } from '../containers/judge.ts'
 import type { Surveys } from '../members/member-facts.ts'
 import type { RollStep, Unplanned } from '../work.ts'
+import { rebootRefusal } from './boot.ts'
 import { checkPaths, type PathJudgement } from './paths.ts'
 import { rollPreflight } from './preflight.ts'
 import { preflightFindings, preflightNotes } from './preflight-report.ts'
@@ -92,7 +93,12 @@ export async function checkRoll(
   const answers = [...unsafeAnswers, ...preflight.answers]
   const outage = acceptsDowntime || preflight.repairNeedsOutage
   return {
-    refused: kind.refused ?? firstRefusal(answers, accept) ?? paths.refused ?? containers.refused,
+    refused:
+      kind.refused ??
+      firstRefusal(answers, accept) ??
+      paths.refused ??
+      containers.refused ??
+      rebootRefusal(ids, surveys, roll),
     findings: [...preflightFindings(answers, view), ...paths.findings, ...containers.findings],
     notes: [...availabilityNotes(ids, outage, roll), ...preflightNotes(answers), ...paths.notes],
     outage,

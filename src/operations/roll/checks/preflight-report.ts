@@ -54,7 +54,6 @@ export function preflightFindings(answers: readonly Answer[], view: RollView): r
   return [...warnings, rollFinding('roll.data-not-checked', severity, message)]
 }
 
-function codeOf({ cause, question, answer }: Answer): 'roll.upgrade-sasl' | 'roll.secret-readable' | 'roll.preflight' {
-  if (cause === 'fips-digest') return 'roll.upgrade-sasl'
-  return question === 'config-directory' && answer !== 'no' ? 'roll.secret-readable' : 'roll.preflight'
+function codeOf({ cause }: Answer): 'roll.upgrade-sasl' | 'roll.preflight' {
+  return cause === 'fips-digest' ? 'roll.upgrade-sasl' : 'roll.preflight'
 }

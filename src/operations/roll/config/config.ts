@@ -9,7 +9,6 @@
 
 import type { RollMember } from '../../../change/restart/view.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { warn } from '../../../support/warn.ts'
 import { checksOf, draftPhase, type MemberDraft, memberOf } from '../drafts/draft.ts'
 import { readSavedDrafts, savedFilesDirectory, saveFiles } from '../drafts/kept-files.ts'
 import { acceptFlags } from '../drafts/lint-drafts.ts'
@@ -39,7 +38,6 @@ export function configKind(
     const change = await draftChange(request, env, options.force)
     const { configDrafts, flagDrafts } = change
     onDiffs(diffsOf(change, env))
-    warnIfManaged(configDrafts)
     const savedDirectory = savedFilesDirectory(configDrafts, flagDrafts)
     const { refused, findings, undoRisks } = await judgeChange(change, env, options)
 
@@ -56,18 +54,6 @@ export function configKind(
         await saveFlagDrafts(savedDirectory, flagDrafts)
       },
     }
-  }
-}
-
-const MANAGED_HEADER = /^\s*#.*\b(?:(ansible) managed|(?:managed|generated) by (ansible|puppet|chef|salt))/im
-
-function warnIfManaged(drafts: readonly MemberDraft[]): void {
-  for (const { file, before } of drafts) {
-    const [, ansible, tool = ansible] = MANAGED_HEADER.exec(Buffer.from(before).toString('latin1')) ?? []
-    if (tool !== undefined)
-      warn(
-        `a comment in ${file} says that ${tool} manages it. Make the same change there, or its next run reverts this one.`,
-      )
   }
 }
 

@@ -5,21 +5,19 @@
 
 import { DYNAMIC_FILE, keysOf } from '../../../config/file-membership.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
-import type { Refusal } from '../../../support/change.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { changedKeys, type MemberDraft } from '../drafts/draft.ts'
-import { lintDrafts } from '../drafts/lint-drafts.ts'
+import { lintDrafts, UNKNOWN_KEY } from '../drafts/lint-drafts.ts'
 import { configOf, readConfig } from '../drafts/member-config.ts'
-import { checkReplaceable } from '../drafts/replaceable.ts'
+import { checkReplaceable, type ReplaceOptions } from '../drafts/replaceable.ts'
 import { rollFinding } from '../findings.ts'
 import type { PlannedFlags } from '../jvm/draft.ts'
 import type { RollEnv } from '../work.ts'
 import type { DraftedChange } from './drafts.ts'
 import { enablesReconfig, membershipChangeRefusal, unsafeChangeRefusal } from './refusals.ts'
 
-export interface JudgeOptions {
-  /** Only the plan is wanted, so a file that the platform regenerates is a warning instead of a refusal. */
-  readonly isPreview?: boolean
+export interface JudgeOptions extends ReplaceOptions {
   /** Allows new `server.N` entries, which turn a standalone server into an ensemble of one. */
   readonly membership?: boolean
 }
@@ -42,20 +40,14 @@ export async function judgeChange(
   const draftsToLint = safetyRefusal === null ? await withJvmFlags(configDrafts, jvm.planned, env) : []
   const lint = await lintDrafts(draftsToLint, env)
 
-  const contentRefusal = safetyRefusal ?? lint.refused
-  const access = contentRefusal === null ? await checkReplaceable(configDrafts, env, options.isPreview) : SKIPPED
+  const contentRefusal = safetyRefusal ?? lint.refused ?? noEffectRefusal(change, lint.findings, env)
+  const access = contentRefusal === null ? await checkReplaceable(configDrafts, env, options) : SKIPPED
 
   const undoRisks = new Set(lint.fixed)
   if (env.accept.includes('config.rejected')) undoRisks.add('config.rejected')
   return {
     refused: contentRefusal ?? access.refused,
-    findings: [
-      ...noEffectFindings(change, lint.findings),
-      ...lint.findings,
-      ...jvm.findings,
-      ...access.findings,
-      ...rewriteFindings(configDrafts),
-    ],
+    findings: [...lint.findings, ...jvm.findings, ...access.findings, ...rewriteFindings(configDrafts)],
     undoRisks: [...undoRisks],
   }
 }
@@ -83,18 +75,19 @@ async function withJvmFlags(
   return [...otherDrafts, ...(await Promise.all(draftsWithFlags))]
 }
 
-/** Warns if the roll changes only keys that, according to the lint, no server reads. */
-function noEffectFindings(
+/** Refuses a roll that changes only keys that, according to the lint, no server reads. */
+function noEffectRefusal(
   { configDrafts, flagDrafts }: DraftedChange,
   lintFindings: readonly Finding[],
-): readonly Finding[] {
-  if (flagDrafts.length > 0) return []
+  { accept }: RollEnv,
+): Refusal | null {
+  if (flagDrafts.length > 0 || accept.includes(UNKNOWN_KEY)) return null
   const keys = [...new Set(configDrafts.flatMap(changedKeys))]
-  const isUnread = (name: string): boolean =>
-    lintFindings.some(({ code, key }) => code === 'config.unknown-key' && key === name)
-  if (keys.length === 0 || !keys.every(isUnread)) return []
-  const message = `THIS ROLL HAS NO EFFECT, but restarts the members: its only change is ${keys.join(' and ')}, which no server reads from zoo.cfg`
-  return [rollFinding('roll.no-effect', 'warning', message)]
+  const isUnread = (name: string): boolean => lintFindings.some(({ code, key }) => code === UNKNOWN_KEY && key === name)
+  if (keys.length === 0 || !keys.every(isUnread)) return null
+  const problem = `the roll would have no effect: its only change is ${keys.join(' and ')}, which no server reads from zoo.cfg`
+  const advice = `Correct the spelling. For the JVM, pass --heap SIZE, --jvm-flag FLAG or --unset-jvm-flag FLAG instead. For the key of a plug-in, pass --accept ${UNKNOWN_KEY}`
+  return refusal('lint', `${problem}. ${advice}`)
 }
 
 function rewriteFindings(drafts: readonly MemberDraft[]): readonly Finding[] {

@@ -18,7 +18,7 @@ import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
 import { loadDraft } from './load-draft.ts'
 
 interface LintedDrafts extends Judgement {
-  /** The codes of the errors that the change removes. Its undo has to accept them. */
+  /** The codes of the errors and unknown keys that the change removes. Its undo has to accept them. */
   readonly fixed: readonly string[]
 }
 
@@ -44,6 +44,7 @@ interface LintComparison {
 }
 
 const REJECTED = 'config.rejected'
+export const UNKNOWN_KEY = 'config.unknown-key'
 
 /**
  * Lints the old and the new files, grouped by release. The roll is refused if a server would reject its new file, or if
@@ -61,11 +62,13 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
 
   const editedKeys = new Set(drafts.flatMap(changedKeys))
   const addedFindings = findingsNotIn(newFindings, oldFindings, editedKeys)
+  const fixedFindings = findingsNotIn(oldFindings, newFindings, editedKeys)
+  const removesUnknownKey = fixedFindings.some(({ code }) => code === UNKNOWN_KEY)
   const releaseWarnings = unknownReleaseWarnings(files)
   return {
     refused: firstRejection ?? lintRefusal(addedFindings, env),
     findings: [...releaseWarnings, ...addedFindings],
-    fixed: errorCodes(findingsNotIn(oldFindings, newFindings, editedKeys)),
+    fixed: [...errorCodes(fixedFindings), ...(removesUnknownKey ? [UNKNOWN_KEY] : [])],
   }
 }
 

@@ -10,9 +10,12 @@ import { blockedBy } from '../../../change/restart/gates.ts'
 import { restartAgain } from '../../../change/restart/restart-again.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
 import type { RollMember, RollView } from '../../../change/restart/view.ts'
+import { reopenPaths } from '../../../change/secrets/protection.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { requirePreflight } from '../checks/preflight.ts'
+import { hostOf } from '../members/host-access.ts'
 import { surveyMembers } from '../members/member-facts.ts'
+import { isFirstPhaseOf } from '../plan.ts'
 import { restartKind } from '../restart.ts'
 import type { Reversal, Rollback, RollWork } from '../work.ts'
 import { type FailedStep, type Failure, hintOf, phaseOf, RESUME_ADVICE, stoppedBy } from './failed-step.ts'
@@ -70,6 +73,11 @@ async function restoreMember(
   const comparisons = await compareWith(attempt.baseline, restartedMember, after, work)
   const regression = regressionOf(restartedMember, comparisons, work.accept)
   if (regression !== undefined) throw regression
+
+  // The file of an earlier phase already has the new secrets, and a release does not bring back the old file.
+  const hasOldFile = file !== undefined && isFirstPhaseOf(member, work.steps[attempt.n - 1]!.phase, work.kind)
+  const protection = work.pathChanges?.closing.find(({ id }) => id === member.id)
+  if (hasOldFile && protection !== undefined) await reopenPaths(hostOf(member, work), protection)
 }
 
 function unfinishedRollbackAdvice(member: RollMember, reversal: Reversal, { restored, serving }: Rollback): string {

@@ -17,7 +17,7 @@ import { rollFinding } from '../findings.ts'
 import { accessAdvice } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
 import { type FlagRequest, type PlannedFlags, planFlags, routeOf } from './draft.ts'
-import { judgeFlags } from './judge.ts'
+import { HEAP_RISK, judgeFlags } from './judge.ts'
 
 export interface FlagChange extends Judgement {
   readonly planned: readonly PlannedFlags[]
@@ -54,26 +54,34 @@ async function firstRefusal(changes: readonly MemberChange[], env: RollEnv): Pro
 
 const NO_CHANGE: FlagChange = { planned: [], refused: null, findings: [] }
 
+/** The refusals that say that no file can carry the flags. */
+const UNEDITABLE = ['refused.not-writable', 'refused.launcher', 'refused.regenerated']
+
 async function memberChange(member: RollMember, request: FlagRequest | undefined, env: RollEnv): Promise<MemberChange> {
   if (request === undefined) return NO_CHANGE
-  const planned = await planFlags(member, request, env)
-  if (planned === undefined) return NO_CHANGE
-  // The user has not asked for the heap of a generated profile explicitly, so an obstacle does not refuse the roll.
-  const isOptional = request.kind === 'profile'
-  const skipWithWarning = (why: string): FlagChange => {
-    const message = `the heap size of the profile is not applied: ${why}`
+  const change = await requestedChange(member, request, env)
+  const { refused } = change
+  if (request.kind !== 'profile' || refused === null || !UNEDITABLE.includes(refused.code)) return change
+
+  // The user has not named the heap of a generated profile, and may want only its zoo.cfg.
+  if (env.accept.includes(HEAP_RISK)) {
+    const message = `the heap size of the profile is not applied: ${refused.why}`
     return { ...NO_CHANGE, findings: [rollFinding('roll.heap-not-applied', 'warning', message)] }
   }
+  const why = `cannot apply the heap size of the profile (to roll out only zoo.cfg, pass --accept ${HEAP_RISK}): ${refused.why}`
+  return { ...change, refused: { ...refused, why } }
+}
+
+async function requestedChange(member: RollMember, request: FlagRequest, env: RollEnv): Promise<MemberChange> {
+  const planned = await planFlags(member, request, env)
+  if (planned === undefined) return NO_CHANGE
   if (planned instanceof DeniedRead) {
     const why = `${planned.message}. ${accessAdvice(routeOf(member, env).executor.exec)}`
-    const refused = refusal('not-writable', why, { server: member.id, file: planned.file! })
-    return isOptional ? skipWithWarning(why) : { ...NO_CHANGE, refused }
+    return { ...NO_CHANGE, refused: refusal('not-writable', why, { server: member.id, file: planned.file! }) }
   }
   if (isObstacle(planned)) {
     const why = `cannot change the JVM flags of ${member.name}: ${planned}`
-    return isOptional ? skipWithWarning(why) : { ...NO_CHANGE, refused: refusal('launcher', why), needsEdit: true }
+    return { ...NO_CHANGE, refused: refusal('launcher', why), needsEdit: true }
   }
-  const judgement = await judgeFlags(planned, env)
-  if (isOptional && judgement.refused?.code === 'refused.not-writable') return skipWithWarning(judgement.refused.why)
-  return { ...judgement, planned: [planned] }
+  return { ...(await judgeFlags(planned, env)), planned: [planned] }
 }

@@ -18,12 +18,12 @@ import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { configOf } from '../drafts/member-config.ts'
 import { hostOf } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
-import { findEdit } from './edit.ts'
+import { findEdit, findLastingEdit } from './edit.ts'
 import { sandboxLauncher } from './sandbox-launcher.ts'
 import type { FlagDraft, SavedState } from './saved.ts'
 
 export type FlagRequest =
-  /** The heap of a `profile` is left out, with a warning, where no file can carry it. */
+  /** The heap of a `profile` can be left out with `--accept heap` where no file can carry it. */
   | { readonly kind: 'flags' | 'profile'; readonly wanted: WantedFlags }
   | { readonly kind: 'saved'; readonly state: SavedState }
 
@@ -92,7 +92,8 @@ async function planEdit(
   const launcher = await launcherOf(member, survey, env)
   if (isObstacle(launcher)) return launcher
   const wanted = withStartHeap(requested, launcher.command.flags)
-  const flagEdit = await findEdit(launcher, wanted, runningFlagsOf(survey))
+  const find = env.accept.includes('regenerated') ? findEdit : findLastingEdit
+  const flagEdit = await find(launcher, wanted, runningFlagsOf(survey))
   if (isObstacle(flagEdit)) return flagEdit
   const editedFiles = launcher.files.filter(({ path }) => flagEdit.edits.has(path))
   const draft = {

@@ -5,8 +5,16 @@
 
 import { redactJvmFlag } from '../../../config/disclosure.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
+import { whyManaged } from '../../../ensemble/config-source.ts'
 import { effectiveFlags, isEmpty, unmetFlags, valuesIn, type WantedFlags } from '../../../hosts/launcher/flags.ts'
-import type { FlagFile, FlagLauncher, JavaCommand, Obstacle, Texts } from '../../../hosts/launcher/launcher.ts'
+import {
+  type FlagFile,
+  type FlagLauncher,
+  isObstacle,
+  type JavaCommand,
+  type Obstacle,
+  type Texts,
+} from '../../../hosts/launcher/launcher.ts'
 import { mentions, occurrencesIn, replaceFlags } from '../../../hosts/launcher/text.ts'
 
 export interface FlagEdit {
@@ -33,6 +41,23 @@ export async function findEdit(
 
   const inPlaceEdit = await replaceInPlace(launcher, unmet, wanted)
   return appendMissing(launcher, inPlaceEdit, wanted)
+}
+
+/** Like `findEdit`, but leaves a file of configuration management alone if another file can carry the flags. */
+export async function findLastingEdit(
+  launcher: FlagLauncher,
+  wanted: WantedFlags,
+  running?: readonly string[],
+): Promise<FlagEdit | Obstacle> {
+  const managed = launcher.files.filter(({ text }) => whyManaged(text ?? '') !== undefined)
+  if (managed.length === 0) return findEdit(launcher, wanted, running)
+  const unmanagedLauncher: FlagLauncher = {
+    ...launcher,
+    files: launcher.files.filter((file) => !managed.includes(file)),
+    ask: async (edits) => (managed.some(({ path }) => edits.has(path)) ? undefined : launcher.ask(edits)),
+  }
+  const edit = await findEdit(unmanagedLauncher, wanted, running)
+  return isObstacle(edit) ? findEdit(launcher, wanted, running) : edit
 }
 
 const isHeapFlag = (flag: string): boolean => /^-Xm[xs]/.test(flag)

@@ -1,12 +1,15 @@
 /* Decides whether a member can start with its new JVM flags, before any member is restarted. */
 
+import { SECRET_READABLE } from '../../../change/secrets/exposure.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
+import { whyManaged } from '../../../ensemble/config-source.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { isSecretFlag } from '../../../hosts/launcher/flags.ts'
 import { askHost } from '../../../hosts/supervisor/host.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { call } from '../../../support/shell-words.ts'
+import { adviceToApply } from '../containers/advice.ts'
 import { rollFinding } from '../findings.ts'
 import { accessAdvice, unwritableRefusal } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
@@ -15,7 +18,7 @@ import { plannedHeapProblem } from './heap.ts'
 import { isUnitFile } from './install.ts'
 import { javaComplaint } from './java-trial.ts'
 
-const HEAP_RISK = 'heap'
+export const HEAP_RISK = 'heap'
 
 /** Throws the failures of `exec`. */
 export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<Judgement> {
@@ -38,6 +41,9 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
   // An undo restores saved files, which are not judged again.
   if (next === undefined) return { refused: null, findings: [] }
 
+  const managed = await managedRefusal(planned, env)
+  if (managed !== null) return refuse(managed)
+
   const findings: Finding[] = []
   const problem = plannedHeapProblem(planned, next.flags, env)
   if (problem !== undefined) {
@@ -53,7 +59,21 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
     return refuse(refusal('jvm-flag', `the Java of ${name} does not start with the new flags: ${complaint}`))
   }
 
-  return { refused: null, findings: [...findings, ...secretFindings(planned)] }
+  const leak = secretLeak(planned)
+  if (leak === undefined) return { refused: null, findings }
+  if (!env.accept.includes(SECRET_READABLE)) return refuse(refusal(SECRET_READABLE, `${leak}. ${SECRET_ADVICE}`))
+  return { refused: null, findings: [...findings, rollFinding('roll.secret-readable', 'warning', leak)] }
+}
+
+async function managedRefusal({ member, draft }: PlannedFlags, env: RollEnv): Promise<Refusal | null> {
+  if (env.accept.includes('regenerated')) return null
+  for (const [file, text] of Object.entries(draft.before.files)) {
+    const why = whyManaged(text ?? '')
+    if (why === undefined) continue
+    const advice = await adviceToApply('zkops roll restart', env, [])
+    return refusal('regenerated', `${file} of ${member.name} ${why}. ${advice}`, { server: member.id, file })
+  }
+  return null
 }
 
 /** Prints the path if the caller could not keep the file's owner, or reload its unit. Root can do both. */
@@ -62,10 +82,11 @@ function ownerScript(path: string): string {
   return `[ "$(id -u)" = 0 ] || ${isOwn} || ${call('echo', path)}`
 }
 
-function secretFindings({ draft }: PlannedFlags): Finding[] {
+const SECRET_ADVICE = `Put a property zookeeper.KEY into zoo.cfg with --set KEY=VALUE. If the value is no secret, pass --accept ${SECRET_READABLE}`
+
+function secretLeak({ draft }: PlannedFlags): string | undefined {
   const newFlags = Object.values(draft.after.flags).filter((flag) => flag !== null)
   const secretNames = newFlags.filter(isSecretFlag).map((flag) => flagName(flag))
-  if (secretNames.length === 0) return []
-  const message = `every user of a server's host can read ${secretNames.join(' and ')} in the process list`
-  return [rollFinding('roll.secret-flag', 'warning', message)]
+  if (secretNames.length === 0) return undefined
+  return `all users of a server's host could read ${secretNames.join(' and ')} in the process list`
 }

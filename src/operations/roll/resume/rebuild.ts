@@ -53,7 +53,7 @@ export async function rebuildRoll(
   options: ResumeRollOptions,
   context: TaskContext,
 ): Promise<{ readonly roll: Unplanned; readonly evidence: HostEvidence }> {
-  const { settleMs, waitMs, bootMs, to, kind: kindData } = journal.data
+  const { settleMs, waitMs, bootMs, to, pathChanges, kind: kindData } = journal.data
   const exec = options.exec ?? journal.data.exec ?? undefined
   const accept = acceptedRisks(journal, options)
   const rollback = options.rollback ?? journal.data.rollback ?? true
@@ -81,7 +81,7 @@ export async function rebuildRoll(
   const pending = pendingRollout(observer.first, surveys, env)
   // `deployed` is the new server list that the roll was putting into effect, if any. The files must still have it.
   const { deployed } = journal.plan.base
-  const plainRoll: Unplanned = { ...env, settleMs, bootMs: bootMs ?? waitMs, rollback, kind }
+  const plainRoll: Unplanned = { ...env, settleMs, bootMs: bootMs ?? waitMs, rollback, pathChanges, kind }
   const { rollout } = pending
   const continuesRollout =
     rollout !== undefined && deployed !== undefined && sameConfig(configText(rollout.to), deployed)

@@ -4,7 +4,7 @@ import type { RollMember } from '../../../change/restart/view.ts'
 import { isNewerLine, NEWEST_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../../config/release.ts'
 import { downgradeRefusal } from '../../../config/upgrade/downgrade.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
-import type { Refusal } from '../../../support/change.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Progress } from '../../../support/progress.ts'
 import type { Version } from '../../../support/version.ts'
@@ -43,6 +43,7 @@ export async function judgeUpgrade(
     refused:
       downgradeRefusal(runningMembers, to, env.accept) ??
       trapRefusal(changeFindings) ??
+      purgeRefusal(changeFindings) ??
       releaseJudgement.refused ??
       javaJudgement.refused ??
       dataJudgement.refused,
@@ -101,4 +102,11 @@ export function trapRefusal(changeFindings: readonly Finding[]): Refusal | null 
   const firstError = changeFindings.find(({ severity }) => severity === 'error')
   if (firstError === undefined) return null
   return { code: firstError.code.replace('roll.', 'refused.'), why: firstError.message, counterexample: null }
+}
+
+/** Nothing else would show that a member has stopped purging, until its disk is full. */
+export function purgeRefusal(changeFindings: readonly Finding[]): Refusal | null {
+  const overflow = changeFindings.find(({ code }) => code === 'roll.upgrade-purge')
+  if (overflow === undefined) return null
+  return refusal('config', `${overflow.message}. First run: zkops roll config --set autopurge.purgeInterval=596`)
 }
