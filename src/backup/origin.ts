@@ -19,7 +19,7 @@ export async function membershipIn(
   return membershipOf(value.toString('latin1').split('\n'), 'config-znode')
 }
 
-/** A move to other hosts is legitimate, so a backup of other members is not refused. */
+/** A whole restore is how data moves to other hosts, so it does not refuse a backup of other members. */
 export function originFindings(
   storedMembership: Ensemble | null,
   presentMembership: Ensemble | null,

@@ -85,10 +85,17 @@ export function fetchTree(
         timeMs: at.timeMs,
         behind: behindReason(fetchedPoint.findings),
         deletion: fetchedPoint.deletion,
+        hosts: sourceHosts(catalog),
         loses: lossAfter(fetchedPoint.history, fetchedPoint.zxid),
       },
     }
   })
+}
+
+/** A source is labelled `HOST:DIRECTORY`, or `HOST:PORT` if it is an AdminServer. */
+function sourceHosts({ facts }: Catalog): readonly string[] {
+  const hosts = facts.positions.map(({ source }) => /^\[?(.+?)\]?:(?:\/|\d+$)/.exec(source)?.[1])
+  return [...new Set(hosts.filter((host) => host !== undefined))]
 }
 
 /**

@@ -55,6 +55,11 @@ export function exitCodeOfFindings(findings: readonly Pick<Finding, 'severity'>[
   return findings.some(({ severity }) => severity !== 'info') ? ExitCode.Findings : ExitCode.Ok
 }
 
+/** A walk that left out unreadable znodes has a partial result, whatever else it found. */
+export function exitCodeOfWalk(findings: readonly Pick<Finding, 'code'>[]): number {
+  return findings.some(({ code }) => code === 'znode.not-readable') ? ExitCode.Input : ExitCode.Ok
+}
+
 const BY_KIND: Readonly<Record<ErrorKind, number>> = {
   usage: ExitCode.Usage,
   input: ExitCode.Input,

@@ -2,7 +2,7 @@ import type { View } from '../render/inspect/common.ts'
 import { inspectionText } from '../render/inspect/inspection.ts'
 import type { TaskContext } from '../support/progress.ts'
 import { ZkopsCommand } from './base-command.ts'
-import { exitCodeOfFindings } from './exit-codes.ts'
+import { exitCodeOfFindings, exitCodeOfWalk } from './exit-codes.ts'
 import { HISTORY, INSPECT, INSPECT_INPUT_ARG, type InspectFlags, inspectInput } from './flags/inspect.ts'
 
 interface Options extends TaskContext {
@@ -25,7 +25,7 @@ export abstract class InspectCommand extends ZkopsCommand {
   /** Prints the result as text, sets the exit code and returns the result. */
   protected show<Entry>(result: Parameters<typeof inspectionText<Entry>>[0], view: View<Entry>): typeof result {
     this.present(result, (completed, style) => inspectionText(completed, view, style))
-    process.exitCode = exitCodeOfFindings(result.findings)
+    process.exitCode = exitCodeOfWalk(result.findings) || exitCodeOfFindings(result.findings)
     return result
   }
 }

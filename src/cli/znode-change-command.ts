@@ -1,6 +1,8 @@
 import { conflictsText, type PreparedZnodes, previewText, type ZnodeChangeDetails } from '../render/znode/change.ts'
 import { isSmallChange, type SmallPlanOptions, smallPlanText, smallResultText } from '../render/znode/small-change.ts'
 import type { ChangeResult, PlanResult } from '../support/change.ts'
+import { ZkopsError } from '../support/errors.ts'
+import { quoted } from '../support/shell-words.ts'
 import { ChangeCommand, type ExecutionFlags } from './change-command.ts'
 import type { ChangeFlags } from './flags/znode-change.ts'
 
@@ -15,8 +17,9 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   private smallPlan: Omit<SmallPlanOptions, 'target'> | undefined
 
   /** `subtree` is the parsed path argument of a change that includes its descendants. */
-  protected changeOptions({ accept = [], rate, ...flags }: ChangeFlags, subtree?: string) {
+  protected changeOptions({ accept = [], rate, ...flags }: ChangeFlags & ExecutionFlags, subtree?: string) {
     const hasTrailingSlash = subtree !== undefined && this.argv.includes(`${subtree}/`)
+    if (hasTrailingSlash && flags.execute && !flags['dry-run']) throw trailingSlashError(subtree)
     return { accept, rate, packetBytes: flags['jute-maxbuffer'], progress: this.progress, hasTrailingSlash }
   }
 
@@ -48,4 +51,11 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   protected override resultText(result: ChangeResult): string {
     return this.smallPlan === undefined ? super.resultText(result) : smallResultText(result, this.stdoutTerminal.style)
   }
+}
+
+/** The plan of an unattended change is not read, so a warning would not stop `/app/$UNSET`. */
+function trailingSlashError(subtree: string): ZkopsError {
+  return new ZkopsError('usage', `ambiguous path "${subtree}/": an empty variable may have left out a name`, {
+    hint: `To change all of ${subtree}, pass ${quoted(subtree)} without the slash. Otherwise add the name of the child.`,
+  })
 }

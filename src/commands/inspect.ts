@@ -15,7 +15,7 @@ export interface OverviewResult extends Inspection {
 export default class Inspect extends InspectCommand {
   static override summary = 'Detect the applications that use a tree, and their problems.'
   static override description =
-    'Recognize Solr, ClickHouse, Pulsar, BookKeeper, Patroni, Kafka, HBase, HDFS, YARN, locks, elections, queues and services by their znodes, at any depth, and show their size and problems. Each has a subcommand with the details. Anything that is only detected is shown as "not checked".\n\nWith DIR, the tree is rebuilt from files at --at, and --history shows the events of all applications in one timeline. Without DIR, every znode of the running ensemble is read; --root limits that to a subtree.\n\nRead-only. Exits with 1 on a warning or an error. See "zkops help applications".'
+    'Recognize Solr, ClickHouse, Pulsar, BookKeeper, Patroni, Kafka, HBase, HDFS, YARN, locks, elections, queues and services by their znodes, at any depth, and show their size and problems. Each has a subcommand with the details. Anything that is only detected is shown as "not checked".\n\nWith DIR, the tree is rebuilt from files at --at, and --history shows the events of all applications in one timeline. Without DIR, every znode of the running ensemble is read; --root limits that to a subtree.\n\nRead-only. Exits with 1 on a warning or an error, and with 3 if a znode is unreadable. See "zkops help applications".'
   static override examples = [
     example('Find what uses the ensemble of this host.'),
     example('Search one subtree through one address, as JSON.', '-c zk1 --root /kafka --json'),

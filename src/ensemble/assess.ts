@@ -10,6 +10,7 @@ import { isInQuorum, type ObservedMember, type ObserveOptions, stateOf } from '.
 import { accessOf } from './access.ts'
 import { examineMembers } from './examine-members.ts'
 import { inferStates } from './infer-states.ts'
+import { noteFirstUse } from './inventory/first-scope.ts'
 import type { FoundTarget, Target } from './inventory/target.ts'
 import { type FoundOptions, type ObservedTarget, observeFound } from './observe-target.ts'
 import { type Overview, overviewOf } from './overview.ts'
@@ -39,6 +40,7 @@ export async function assessEnsemble(foundTarget: FoundTarget, options: AssessOp
 
   const queriedMembers = await examineMembers(observed.overview.members, target, access, options)
   const reportedList = observed.overview.membership
+  if (queriedMembers.some(({ answer }) => answer !== null)) await noteFirstUse(target, reportedList)
   const hasOnlyInventory = hasInventory(target) && reportedList === null && !queriedMembers.some(isInQuorum)
   const storedList = hasOnlyInventory ? await readStoredMembership(queriedMembers, target, options) : null
 

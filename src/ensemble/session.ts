@@ -27,6 +27,8 @@ export interface LiveContext {
   readonly auth?: SessionAuth | null
   /** See SessionOptions. */
   readonly readOnly?: boolean
+  /** The work only reads, although it needs a server with a quorum. `readOnly` implies this. */
+  readonly onlyReads?: boolean
   /** Called after the event has been announced on stderr. */
   readonly onConnection?: (event: ConnectionEvent) => void
 }
@@ -68,9 +70,14 @@ export async function withLiveSession<T>(found: FoundTarget, context: LiveContex
       return work(live, sessionOptions)
     })
   } catch (error) {
-    // A login that neither the user nor the servers have asked for must not stop work that needs none.
     if (hasBegun || target.hostCredentials !== 'default' || !isLoginFailure(error)) throw error
-    warn(`${(error as ZkopsError).message}. Continuing without the login of zkCli.sh.`)
+    const { message } = error as ZkopsError
+    if (!context.readOnly && !context.onlyReads) {
+      const hint = 'No changes were made. Fix the login of zkCli.sh, or pass --no-host-credentials to write without it.'
+      throw new ZkopsError('refused.login', message, { hint, cause: error })
+    }
+    // A login that neither the user nor the servers have asked for must not stop a read that needs none.
+    warn(`${message}. Continuing without the login of zkCli.sh.`)
     return runSession({ ...found, target: { ...target, sasl: undefined } }, context, work)
   }
 }

@@ -34,10 +34,10 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
   const matches = criteria.data === undefined ? undefined : compileMatcher(criteria.data, criteria.ignoreCase)
   const scan = source.scan(criteria.below, { acl: criteria.acl !== undefined })
   let remaining = criteria.limit ?? Number.POSITIVE_INFINITY
-  let compressedValues = 0
+  let unsearchedValues = 0
   for await (const { nodes, sorted } of candidates(source, scan, criteria)) {
     const matchingNodes =
-      matches === undefined ? nodes : await filterByValue(scan, nodes, matches, () => compressedValues++)
+      matches === undefined ? nodes : await filterByValue(scan, nodes, matches, () => unsearchedValues++)
     // Values are read in file order, so matching them loses the order of the paths.
     const isStillSorted = sorted && matches === undefined
     const sortedNodes = isStillSorted ? matchingNodes : sortByPath(scan, matchingNodes)
@@ -48,8 +48,10 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
     remaining -= count
     if (remaining === 0) break
   }
-  if (compressedValues > 0) {
-    warn(`--data did not search the content of ${plural(compressedValues, 'compressed value')}.`)
+  if (unsearchedValues > 0) {
+    warn(
+      `--data did not search the content of ${plural(unsearchedValues, 'compressed value')}: damaged, too large or zstd.`,
+    )
   }
 }
 

@@ -90,7 +90,7 @@ test('an unreadable znode is reported, and no conclusion is drawn from it', () =
       await session.setAcl(`${path}/${part}`, CLOSED)
     }
     const result = await inspect('--root', '/closed', '--connect', server.connect)
-    expect(result).toMatchObject({ exitCode: 1, complete: false })
+    expect(result).toMatchObject({ exitCode: 3, complete: false })
     expect(new Set(result.findings.map(({ code }) => code))).toEqual(new Set(['znode.not-readable']))
     expect(result.findings.map(({ path }) => path)).toEqual(expect.arrayContaining(closed.map((one) => one.join('/'))))
     expect(result.tables.slice(0, 2)).toMatchObject([

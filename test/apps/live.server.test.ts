@@ -108,7 +108,7 @@ test('reports unreadable znodes and the rest, and names the owner of a path', ()
     await session.create('/k/controller', Buffer.from('{"brokerid":1}'), 'ephemeral')
     await session.setAcl(`${topics}/closed`, CLOSED)
     expect(await inspect(open, '', 'kafka')).toMatchObject({
-      exitCode: 1,
+      exitCode: 3,
       complete: false,
       clusters: [{ path: '/k', offline: [], topics: [{ partitions: [] }, { name: 't', partitions: [{ leader: 1 }] }] }],
       findings: [{ code: 'znode.not-readable', path: `${topics}/closed` }],
@@ -160,7 +160,7 @@ test('Solr and Patroni under a chroot: nothing is concluded from an unreadable z
     ]
     for (const path of closed) await session.setAcl(solr + path, CLOSED)
     const overview = await inspect(open, solr)
-    expect(overview).toMatchObject({ exitCode: 1, complete: false })
+    expect(overview).toMatchObject({ exitCode: 3, complete: false })
     expect(new Set(overview.findings.map(({ code }) => code))).toEqual(new Set(['znode.not-readable']))
     expect(overview.applications).toMatchObject([
       { kind: 'solr', checked: false, summary: 'live nodes unknown, 1 collection, 1 not checked' },

@@ -53,7 +53,7 @@ test('nothing is concluded from unreadable znodes', async () => {
     for (const path of closed) await session.setAcl(path, [{ perms: 31, scheme: 'digest', id: 'bookie:x' }])
   })
   const { clusters, findings, complete, exitCode } = await live('inspect', 'pulsar', '--root', '/storage/main')
-  expect([exitCode, complete]).toEqual([1, false])
+  expect([exitCode, complete]).toEqual([3, false])
   expect(findings.map(({ code, path }: Finding) => `${code} ${path}`)).toEqual(
     closed.map((path) => `znode.not-readable ${path}`),
   )

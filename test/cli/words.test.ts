@@ -52,7 +52,7 @@ test.each([
   ['logs 1 2181', 'ensemble logs 1 2181'],
   ['txnlog ./log.1', 'log dump ./log.1'],
   ['snapshot -d snapshot.a', 'snapshot dump snapshot.a'],
-  ['del /app/ --prefix', 'znode rm /app/ --recursive --keep-root'],
+  ['del /app/ --prefix', 'znode rm /app --recursive --keep-root'],
   ['-server zk1:2181 -timeout 3000 -r ls -R /', 'znode ls --connect zk1:2181 --timeout 3000ms -R /'],
   ['-server zk1:2181', 'shell --connect zk1:2181'],
   ['log --json verify x', 'log verify --json x'],

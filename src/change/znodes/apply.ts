@@ -32,8 +32,6 @@ export interface ZnodeWork extends Omit<WriterOptions, 'undo'> {
   /** The unfinished change that this run continues. */
   readonly resumed: ZnodeJournal | undefined
   readonly progress: Progress
-  /** Runs before a new change is recorded. */
-  readonly begin?: (() => Promise<void>) | undefined
   /** Plans the ACL writes that remain after the last step. It covers the conflicts of the first pass. */
   readonly secondPass?: ((journalFile: string) => Promise<EditList>) | undefined
 }
@@ -48,7 +46,7 @@ export const changeId = (journalFile: string): string => basename(journalFile, S
  * Throws `refused.*` or `server.*` if nothing was changed.
  */
 export function applyEdits(work: ZnodeWork): Promise<Applied> {
-  const { connection, plan, data, resumed, begin } = work
+  const { connection, plan, data, resumed } = work
   const name = ensembleName(connection.target)
   const change: OnlineChange<ZnodeJournal> = {
     head: { kind: 'znode', ...name, plan, data },
@@ -59,7 +57,6 @@ export function applyEdits(work: ZnodeWork): Promise<Applied> {
       if (resumed !== undefined) await requireUnchangedJournal(resumed)
       return run({ session: null, keep: async () => {} })
     },
-    begin: async () => begin?.(),
   }
   return runChange(change, (run) => writeAndVerify(work, run))
 }
@@ -115,6 +112,8 @@ async function writeAndVerify(work: ZnodeWork, run: Run): Promise<Applied> {
     await removeRecord(journal.file)
     throw halt?.error ?? unchangedError(conflictText, denial)
   }
+  // A run may also have only advanced counters, lost the reply to its first batch, or finished an earlier run.
+  if (halt === null || writes + pairs > 0) await work.onWritten?.()
   const applied = { journal: journal.file, undo: undoCommand, stepsDone: halt?.index ?? plan.steps.length }
   if (halt !== null) return { ...applied, verified: [], stopped: stoppedBy(halt) }
 

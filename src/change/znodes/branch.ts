@@ -4,6 +4,7 @@ import type { Access } from './access.ts'
 import { isMasked, PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
 import { MAX_INFERRED_SEQUENCE } from './counter-plan.ts'
+import { anonymousPerms } from './default-acl.ts'
 import type { EditList } from './edit-list.ts'
 import { dataToBase64, type Edit, type ExpectedState, expectedStateOf, expectedStateOfNew } from './edits.ts'
 import { type Acl, type Content, type FoundZnode, isEphemeral, isFound, type LiveZnode } from './model.ts'
@@ -162,6 +163,9 @@ export function createBranch(
   function provisionalAcl(frame: Frame, acl: readonly Acl[]): readonly Acl[] {
     const initialAcl = [...acl, access.ownEntry]
     record(observed.provisional, frame.path)
+    // With ADMIN permission, a client can already give itself all the others.
+    const isOpened = access.ownEntry.scheme === 'world' && (anonymousPerms(acl) & PERM.admin) === 0
+    if (isOpened) record(observed.opened, frame.path)
     frame.restrict = { op: 'setacl', path: frame.path, acl, seen: expectedStateOfNew(initialAcl) }
     return initialAcl
   }

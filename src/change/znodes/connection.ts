@@ -1,9 +1,11 @@
 /* The session of all znode commands. It survives elections and session expiry, and repeats reads that they interrupt. */
 
+import { isFirstUse, noteFirstUse } from '../../ensemble/inventory/first-scope.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { type LiveContext, type LiveSession, prefixChroot, withLiveSession } from '../../ensemble/session.ts'
 import type { ConnectionEvent, Session, SessionOptions } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
+import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { isCode, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import { untilAborted } from '../../support/on-abort.ts'
 import { identityText } from './acl.ts'
@@ -76,8 +78,9 @@ export async function withConnection<T>(
   const { connection } = shell
 
   if (sync) await untilAborted(connection.recover(), signal)
-  const needsWritableServer = connection.session().readOnly && !readOnly
-  if (needsWritableServer) return withNewConnection(found, context, work)
+  const hasDroppedLogin = found.target.sasl !== undefined && connection.target.sasl === undefined
+  const isOnlyForReads = connection.session().readOnly || hasDroppedLogin
+  if (isOnlyForReads && !readOnly) return withNewConnection(found, context, work)
   const read: Connection['read'] = (request) => untilAborted(connection.read(request), signal)
   return work({ ...connection, signal, read, isStale: () => connection.session().readOnly })
 }
@@ -100,6 +103,7 @@ function withNewConnection<T>(
     const isStale = (): boolean => reconnectedReadOnly || recovering.openedReadOnly
     try {
       if (sync) await recover()
+      if (isFirstUse(live.target)) await noteFirstUse(live.target, await liveMembership({ read }))
       const { chroot } = live.target
       // Keeper is detected in advance, because a request that it does not support would end the session.
       const isKeeper = sync && (await detectKeeper(read, login))
@@ -111,6 +115,12 @@ function withNewConnection<T>(
       await recovering.closeReplacement()
     }
   })
+}
+
+/** Null if the servers publish none, or the session may not read it. */
+export async function liveMembership({ read }: Pick<Connection, 'read'>): Promise<Membership | null> {
+  const config = await read((session) => session.config()).catch(nullUnlessFatal)
+  return membershipOf(config?.text.split('\n') ?? [], 'config-znode')
 }
 
 /** Names the identities of a session that was denied access, in sentences that end with a space. */

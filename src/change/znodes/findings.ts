@@ -81,9 +81,9 @@ export const ZNODE_CHANGE_FINDINGS = {
   },
   'znode.empty-argument': {
     summary: 'An empty shell variable may have widened the change.',
-    cause: 'A path that ends with a slash selects the whole subtree, and an empty --data matches every value.',
+    cause: 'A path that ends with a slash selects the whole subtree. With --execute, it is an error.',
     evidence: 'The argument.',
-    remedy: 'Check the variables in the command. If the selection is intended, omit the slash or --data.',
+    remedy: 'Check the variables in the command. If the selection is intended, omit the slash.',
     source: 'zkops help znodes',
   },
   'znode.newer-value': {

@@ -93,7 +93,7 @@ async function readCreationStamps(connection: Connection, paths: readonly string
 }
 
 /**
- * Decides whether the connected ensemble is the recorded one. The result is `doubtful` if they share an address, but
+ * Decides whether the connected ensemble is the recorded one. It is `doubtful` if address and members are the same, but
  * none of the recorded witnesses still exists with its creation zxid and time.
  */
 export async function compareEnsemble(
@@ -117,5 +117,6 @@ export async function compareEnsemble(
   const { rootZxid: currentZxid } = current
   const hasGoneBack = recordedZxid !== null && currentZxid !== null && BigInt(currentZxid) < BigInt(recordedZxid)
   if (hasGoneBack) return 'other'
-  return paths.length === 0 ? 'same' : 'doubtful'
+  if (paths.length === 0) return 'same'
+  return recorded.membership === current.membership ? 'doubtful' : 'other'
 }

@@ -18,6 +18,11 @@ export interface Content {
   readonly version?: number | undefined
 }
 
+/** The content of a new znode. Without an ACL, it gets the one that default-acl.ts chooses. */
+export interface NewContent extends Omit<Content, 'acl'> {
+  readonly acl: readonly Acl[] | undefined
+}
+
 /** A znode on a running ensemble. */
 export interface LiveZnode {
   readonly path: string

@@ -24,6 +24,12 @@ export class Observations {
   readonly tooLarge: Tally<string> = tally()
   /** Znodes that are created with an additional ACL entry for the caller. */
   readonly provisional: Tally<string> = tally()
+  /** Those of them that this entry would open to every client, because the caller has no login. */
+  readonly opened: Tally<string> = tally()
+  /** New znodes that get the ACL of a protected ancestor. */
+  readonly inherited: Tally<string> = tally()
+  /** The first new znode that needs the ACL of an ancestor, which is unreadable or masked. */
+  hiddenAcl?: { readonly path: string; readonly ancestor: string }
   /** Missing parents that are created. */
   readonly parents: Tally<string> = tally()
   /** The create-and-delete pairs with which an undo would restore the counters of the deleted znodes. */

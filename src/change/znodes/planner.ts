@@ -12,9 +12,10 @@ import { isMasked, OPEN, PERM, sameAcl, withoutMasked } from './acl.ts'
 import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSequence } from './branch.ts'
 import { NO_PARENT } from './conditions.ts'
 import { type Connection, withChroot } from './connection.ts'
+import { defaultAcl, isProtected } from './default-acl.ts'
 import type { EditList } from './edit-list.ts'
 import { expectedStateOf, expectedStateOfNew } from './edits.ts'
-import { type Acl, type Content, type FoundZnode, isFound, type LiveZnode, sameData } from './model.ts'
+import { type Acl, type Content, type FoundZnode, isFound, type LiveZnode, type NewContent, sameData } from './model.ts'
 import { Observations } from './observations.ts'
 import { readStats } from './read.ts'
 import { NO_SEQUENCE, sequenceOf } from './sequence.ts'
@@ -24,14 +25,16 @@ import { VersionPlan } from './versions.ts'
 
 export interface PlannerOptions extends BranchOptions {
   /** Supplies the content with which a missing parent is created. If undefined, a missing parent is a conflict. */
-  readonly parents?: ((path: string) => Promise<Content>) | undefined
+  readonly parents?: ((path: string) => Promise<NewContent>) | undefined
+  /** The ACL that the user has named. A missing parent gets it if that of its ancestor cannot be copied. */
+  readonly namedAcl?: readonly Acl[] | undefined
 }
 
 export interface Planner {
   readonly observed: Observations
   /** Complete after `finish`. */
   readonly versions: VersionPlan
-  create(path: string, content: Content): Promise<void>
+  create(path: string, content: NewContent): Promise<void>
   /** Updates the specified fields that differ. `live` must include its value if `data` is specified. */
   update(live: FoundZnode, wanted: DesiredState): Promise<void>
   /** Deletes the znode if all its children are deleted too. */
@@ -43,7 +46,11 @@ export interface Planner {
   finish(): Promise<void>
 }
 
-export const emptyParent = async (): Promise<Content> => ({ data: new Uint8Array(), acl: OPEN, type: 'persistent' })
+export const emptyParent = async (): Promise<NewContent> => ({
+  data: new Uint8Array(),
+  acl: undefined,
+  type: 'persistent',
+})
 
 export function createPlanner(
   connection: Connection,
@@ -51,7 +58,7 @@ export function createPlanner(
   edits: EditList,
   options: PlannerOptions,
 ): Planner {
-  const { parents: parentContentOf } = options
+  const { parents: parentContentOf, namedAcl } = options
   const observed = new Observations()
   const branch = createBranch(connection, access, edits, observed, options)
   const versions = new VersionPlan()
@@ -87,6 +94,7 @@ export function createPlanner(
     const chrootParent = parentPath(connection.real('/'))
     const [live] = await readStats(withChroot(connection, null), [chrootParent])
     if (live!.state === 'missing') observed.missingAboveChroot = chrootParent
+    else existingAncestor = live
   }
 
   /** Returns whether the ACL of `aclFrame` allows the action, and records a denial. */
@@ -126,11 +134,20 @@ export function createPlanner(
     versions.add(live.path, { use: requirement, seen: expectedStateOf(live), current: live.data ?? null, data, saved })
   }
 
-  function noteNewChild(parent: Frame, path: string, content: Content): void {
+  function noteNewChild(parent: Frame, path: string, content: NewContent): void {
     if (parent.live.state !== 'missing') existingAncestor = parent.live
     emitCreate(parent, 'parent')
     parent.created++
     noteSequence(parent, path, content.counter === undefined ? 'new' : 'restored')
+  }
+
+  function defaultAclOf(path: string): readonly Acl[] {
+    if (existingAncestor === undefined || !isProtected(existingAncestor.acl)) return OPEN
+    const acl = defaultAcl(existingAncestor)
+    if (acl !== undefined) record(observed.inherited, path)
+    else if (namedAcl === undefined) observed.hiddenAcl ??= { path, ancestor: existingAncestor.path }
+    // The last choice is never written, because the plan is refused.
+    return acl ?? namedAcl ?? [access.ownEntry]
   }
 
   /** Keeps the create in its frame until it is known whether children follow. An unsupported type becomes persistent. */
@@ -179,8 +196,9 @@ export function createPlanner(
         if (!(await checkPermission('create', path, parent))) return
         noteNewChild(parent, path, content)
       }
-      const supported = content.type === 'persistent' || (await access.supports(path, content))
-      deferCreate(frame, content, supported)
+      const withAcl = { ...content, acl: content.acl ?? defaultAclOf(path) }
+      const supported = content.type === 'persistent' || (await access.supports(path, withAcl))
+      deferCreate(frame, withAcl, supported)
     },
     async update(live, wanted) {
       const { path } = live

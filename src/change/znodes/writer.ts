@@ -21,6 +21,8 @@ export interface WriterOptions extends CounterAdvancerOptions {
   readonly undo: UndoWriter
   /** Selects the conflicts that do not keep the change from its goal. Their writes are left out silently. */
   readonly isHarmless?: ((conflict: Conflict) => boolean) | undefined
+  /** Called after each batch, once the run has written anything. */
+  readonly onWritten?: (() => Promise<void>) | undefined
 }
 
 export class Writer {
@@ -68,7 +70,7 @@ export class Writer {
   }
 
   private async writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
-    const { connection, undo } = this.options
+    const { connection, undo, onWritten } = this.options
     // Creates already have their undo entries. All other edits are first compared with the live znodes.
     const { edits, entries } = batch.entries
       ? { edits: batch.edits, entries: batch.entries }
@@ -88,6 +90,7 @@ export class Writer {
     })
     this.written -= unapplied.length
     await undo.end(zxid, unapplied)
+    if (this.written > 0) await onWritten?.()
     if (fatal !== undefined) throw fatal
   }
 

@@ -41,6 +41,10 @@ export const accept = <const Name extends string>(...options: Name[]) => ({
   })(),
 })
 
+/** Every change can also be refused for the servers that it has reached. */
+export const acceptForChange = <const Name extends string>(...options: Name[]) =>
+  accept<Name | 'wrong-ensemble' | 'split-off'>(...options, 'wrong-ensemble', 'split-off')
+
 export const CONFIRM = {
   confirm: { ...ACCEPT_LOSS.confirm, summary: 'The znode path again, as confirmation.', helpValue: '<path>' },
 }

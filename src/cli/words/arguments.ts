@@ -111,14 +111,12 @@ function withVersionArgument(line: Line): Line {
   return { id, implied: versionFlags, tokens: tokens.filter((token) => token !== versionToken) }
 }
 
-/** Like etcdctl, put reads a missing value from standard input. An unset variable must not erase the znode. */
+/** Like etcdctl, put reads a missing value from standard input. */
 function withValueFromInput(line: Line): Line {
   const { implied, tokens } = line
   const hasValue = argumentsOf(tokens).length > 1 || tokens.some(({ flag }) => VALUE_FLAG.test(flag ?? ''))
   const isPut = implied.includes('--create')
-  if (isPut && !hasValue && !process.stdin.isTTY) {
-    return { ...line, implied: [...implied, '--file=-', '--non-empty'] }
-  }
+  if (isPut && !hasValue && !process.stdin.isTTY) return { ...line, implied: [...implied, '--file=-'] }
   return line
 }
 
@@ -139,8 +137,20 @@ export function withZnodeBelow(cwd: string, line: Line, hasDefault: boolean): Li
 export function deletionFlags({ id, tokens }: Line): string[] {
   if (id !== 'znode:rm') return []
   const isForced = tokens.some(({ flag = '' }) => FORCE_FLAG.test(flag))
-  // In etcd, the prefix /app/ does not match the key /app, so deleting that prefix keeps the znode /app.
-  const deletesPrefix = tokens.some(({ flag }) => flag === '--prefix')
-  const endsWithSlash = argumentsOf(tokens)[0]?.words[0]?.endsWith('/')
-  return [...(isForced ? ['--if-exists'] : []), ...(deletesPrefix && endsWithSlash ? ['--keep-root'] : [])]
+  return [...(isForced ? ['--if-exists'] : []), ...(slashedPrefixOf({ id, tokens }) ? ['--keep-root'] : [])]
+}
+
+/** In etcd, the prefix /app/ does not match the key /app, so deleting that prefix keeps the znode /app. */
+function slashedPrefixOf({ id, tokens }: Pick<Line, 'id' | 'tokens'>): Line['tokens'][number] | undefined {
+  const deletesPrefix = id === 'znode:rm' && tokens.some(({ flag }) => flag === '--prefix')
+  const [pathToken] = argumentsOf(tokens)
+  return deletesPrefix && pathToken?.words[0]?.endsWith('/') ? pathToken : undefined
+}
+
+/** That slash is meant, so the command must not take it for an empty variable. */
+export function withoutPrefixSlash(line: Line): Line {
+  const pathToken = slashedPrefixOf(line)
+  if (pathToken === undefined) return line
+  const words = [pathToken.words[0]!.replace(/(?<=.)\/$/, '')]
+  return { ...line, tokens: line.tokens.map((token) => (token === pathToken ? { words } : token)) }
 }

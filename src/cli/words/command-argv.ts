@@ -5,7 +5,14 @@
 
 import { endOfFlags } from '../../support/words/find-command.ts'
 import { withAddressOfZnode } from './addresses.ts'
-import { deletionFlags, type Line, withFlagArgument, withKnownArguments, withZnodeBelow } from './arguments.ts'
+import {
+  deletionFlags,
+  type Line,
+  withFlagArgument,
+  withKnownArguments,
+  withoutPrefixSlash,
+  withZnodeBelow,
+} from './arguments.ts'
 import { withValue } from './placeholders.ts'
 import { argumentsOf, type KnownFlags, type Token } from './tokens.ts'
 
@@ -32,7 +39,7 @@ export function commandArgv(
   if (isShortForm) line = withKnownArguments(line)
   if (isShortForm && args.znode !== undefined) line = withAddressOfZnode(line)
   line = withFlagArgument(line)
-  const argv = line.tokens.flatMap((token) => translateToken(token, flags))
+  const argv = withoutPrefixSlash(line).tokens.flatMap((token) => translateToken(token, flags))
   return withFlags(argv, [...line.implied, ...deletionFlags(line)])
 }
 

@@ -121,7 +121,11 @@ export default class BackupRestore extends ChangeCommand {
     const namesEnsemble = repo === undefined || [connect, ensemble, inventory].some((flag) => flag !== undefined)
     const inSession: RestoreOptions['onEnsemble'] = async (work) => {
       const { withConnection } = await import('../../change/znodes/connection.ts')
-      return withConnection(await liveTarget(flags, this.targets), liveContext(this.signal), work)
+      return withConnection(
+        await liveTarget(flags, this.targets),
+        { ...liveContext(this.signal), onlyReads: true },
+        work,
+      )
     }
     const onEnsemble = namesEnsemble ? inSession : undefined
     return withRestore({ ...options, output, onEnsemble }, (change) => this.changeAsPlanned(change, flags))

@@ -17,7 +17,7 @@ export interface ClickHouseResult extends Inspection {
 export default class InspectClickHouse extends InspectCommand {
   static override summary = 'Show ClickHouse replicas, their lag, and tables with problems.'
   static override description =
-    'Check replicated tables, Replicated databases and ON CLUSTER tasks. Report replicas that are read-only, lost, half-dropped or lagging, unfinished mutations, and block counters that are behind the parts. Tables without problems are only counted; --json lists them all, and --root shows one.\n\n--history adds the replicas that left and returned, and each change of leader.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error.'
+    'Check replicated tables, Replicated databases and ON CLUSTER tasks. Report replicas that are read-only, lost, half-dropped or lagging, unfinished mutations, and block counters that are behind the parts. Tables without problems are only counted; --json lists them all, and --root shows one.\n\n--history adds the replicas that left and returned, and each change of leader.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error, and with 3 if a znode is unreadable.'
   static override examples = [
     example('Check the tables in the ensemble of this host.'),
     example('Read them through one address.', '-c zk1'),

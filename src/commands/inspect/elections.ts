@@ -8,7 +8,7 @@ import { ELECTIONS_VIEW } from '../../render/inspect/recipes.ts'
 export default class InspectElections extends InspectCommand {
   static override summary = 'Show the leader and the candidates of each election.'
   static override description =
-    "Find Curator's LeaderLatch, ZooKeeper's election recipe and the master-worker pattern (/master and /workers). LeaderSelector and kazoo's Election look like locks, so they are shown only if --root is exactly their path.\n\n--history adds each change of leader, its cause and the time without one.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error."
+    "Find Curator's LeaderLatch, ZooKeeper's election recipe and the master-worker pattern (/master and /workers). LeaderSelector and kazoo's Election look like locks, so they are shown only if --root is exactly their path.\n\n--history adds each change of leader, its cause and the time without one.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error, and with 3 if a znode is unreadable."
   static override examples = [
     example('Show the elections in the ensemble of this host.'),
     example('Read them through one address.', '-c zk1'),

@@ -8,7 +8,7 @@ import { LOCKS_VIEW } from '../../render/inspect/recipes.ts'
 export default class InspectLocks extends InspectCommand {
   static override summary = 'Show who holds each lock and who waits for it.'
   static override description =
-    "Find the mutexes, read-write locks and semaphores of Curator, kazoo and ZooKeeper's recipes. Show holders and waiters in order, with session, age and fencing token. Live, also show client addresses and check for a herd effect, if the servers expose them.\n\n--history adds hold and wait times, and who broke a lock.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error."
+    "Find the mutexes, read-write locks and semaphores of Curator, kazoo and ZooKeeper's recipes. Show holders and waiters in order, with session, age and fencing token. Live, also show client addresses and check for a herd effect, if the servers expose them.\n\n--history adds hold and wait times, and who broke a lock.\n\nWithout DIR, the running ensemble is read. Read-only. Exits with 1 on a warning or an error, and with 3 if a znode is unreadable."
   static override examples = [
     example('Show the locks in the ensemble of this host.'),
     example('Read them through one address.', '-c zk1'),

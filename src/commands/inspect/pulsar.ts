@@ -12,7 +12,7 @@ export interface PulsarResult extends Inspection {
 export default class InspectPulsar extends InspectCommand {
   static override summary = 'Show Pulsar brokers and topics, and BookKeeper bookies and ledgers.'
   static override description =
-    'Report clusters without a broker or leader, topics with missing ledgers, bookies that are down or read-only, under-replicated and unavailable ledgers, stopped auto-recovery, and a ledger id generator that is behind. BookKeeper is also found without Pulsar. --json lists every bundle and topic.\n\n--history adds changes of the leader and auditor, and brokers and bookies leaving and returning.\n\nWithout DIR, the running ensemble is read, including the metadata of every ledger. Read-only. Exits with 1 on a warning or an error.'
+    'Report clusters without a broker or leader, topics with missing ledgers, bookies that are down or read-only, under-replicated and unavailable ledgers, stopped auto-recovery, and a ledger id generator that is behind. BookKeeper is also found without Pulsar. --json lists every bundle and topic.\n\n--history adds changes of the leader and auditor, and brokers and bookies leaving and returning.\n\nWithout DIR, the running ensemble is read, including the metadata of every ledger. Read-only. Exits with 1 on a warning or an error, and with 3 if a znode is unreadable.'
   static override examples = [
     example('Show the clusters in the ensemble of this host.'),
     example('Read them through one address.', '-c zk1'),

@@ -4,7 +4,7 @@ import { parseAcl } from '../../change/znodes/parse-acl.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext, liveOptions, optionsAt } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
-import { accept, onConflict, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
+import { acceptForChange, onConflict, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { withCopy } from '../../operations/znode/copy/copy.ts'
 import { type Location, parseLocations } from '../../operations/znode/copy/locations.ts'
@@ -28,12 +28,12 @@ export default class ZnodeCp extends ZnodeChangeCommand {
   static override flags = {
     acl: Flags.string({
       summary:
-        'ACL of the znodes that an upload creates, as scheme:id:perms entries separated by commas (default: world:anyone:cdrwa).',
+        'ACL of the znodes that an upload creates, as scheme:id:perms entries separated by commas (default: that of a protected parent, or else open).',
       helpValue: '<acl>',
     }),
     'on-conflict': onConflict({ default: 'overwrite' }),
     ...SECRETS,
-    ...accept('masked-acl', 'sequence-counter', 'data-version'),
+    ...acceptForChange('masked-acl', 'sequence-counter', 'data-version'),
     ...ZNODE_CHANGE,
   }
 

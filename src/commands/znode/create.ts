@@ -3,7 +3,7 @@ import { withConnection } from '../../change/znodes/connection.ts'
 import { parseAcl } from '../../change/znodes/parse-acl.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
-import { accept, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
+import { acceptForChange, VALUE, VALUE_ARG, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { readValue } from '../../operations/znode/change/value-input.ts'
 import { planCreate } from '../../operations/znode/create.ts'
@@ -14,7 +14,7 @@ import { parseDurationMs } from '../../support/duration.ts'
 export default class ZnodeCreate extends ZnodeChangeCommand {
   static override summary = 'Create a znode on a running ensemble.'
   static override description = [
-    'The value comes from the argument, from --file, or from standard input if either is "-". Without a value, the data is null.',
+    'The value comes from the argument, from --file, or from standard input if either is "-". Without a value, the data is null. Empty input is an error (exit 2).',
     'Refused (exit 5) if the znode exists, or if its parent is missing and --parents is not passed. With --parents and no value, ACL or type, an existing znode is accepted, as by mkdir -p. The printed undo command deletes the znode again.',
   ].join('\n\n')
   static override examples = [
@@ -29,10 +29,11 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
   static override flags = {
     ...VALUE,
     acl: Flags.string({
-      summary: 'ACL of the znode, as scheme:id:perms entries separated by commas (default: world:anyone:cdrwa).',
+      summary:
+        'ACL of the znode, as scheme:id:perms entries separated by commas (default: that of a protected parent, or else open).',
       helpValue: '<acl>',
     }),
-    parents: Flags.boolean({ char: 'p', summary: 'Create missing parents, with empty data and an open ACL.' }),
+    parents: Flags.boolean({ char: 'p', summary: 'Create missing parents, with empty data and the default ACL.' }),
     container: Flags.boolean({
       summary: 'Create a container, which servers delete after its last child.',
       exclusive: ['ttl'],
@@ -51,7 +52,7 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
       summary: 'Create a znode that ends with the command or shell.',
       exclusive: ['container', 'ttl', 'parents'],
     }),
-    ...accept('znode-type'),
+    ...acceptForChange('znode-type'),
     ...ZNODE_CHANGE,
   }
 

@@ -1,6 +1,7 @@
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { treeEnsemble } from '../../cli/default-input.ts'
+import { ExitCode } from '../../cli/exit-codes.ts'
 import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
 import { fileFlag } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions, RATE } from '../../cli/flags/live.ts'
@@ -16,7 +17,8 @@ import { checkNewFile } from '../../znodes/stream/export-write.ts'
 export default class ZnodeExport extends ZkopsCommand {
   static override summary = 'Export a subtree with its values and ACLs to a file.'
   static override description = [
-    'Write a subtree as JSON Lines for "zkops znode import" and "zkops znode diff". The file keeps binary data, null data and ACLs, and has mode 0600. Known secrets are redacted unless you pass --show-secrets. A znode that may not be read fails the export (exit 3).',
+    'Write a subtree as JSON Lines for "zkops znode import" and "zkops znode diff". The file keeps binary data, null data and ACLs, and has mode 0600. Known secrets are redacted unless you pass --show-secrets.',
+    'A znode that may not be read fails the export (exit 3). If the server masks digest hashes, the file lacks those ACL entries (exit 1).',
     'A running ensemble is read znode by znode, so concurrent changes may be partly included. For an exact point in time, read a data directory with --from and --at.',
     'Quotas are not exported with a subtree, and an export of / omits /zookeeper, which holds them.',
   ].join('\n\n')
@@ -76,7 +78,8 @@ export default class ZnodeExport extends ZkopsCommand {
 
     if (output === '-') this.reportAfterOutput(result.findings)
     else this.present(result, exportText)
-    process.exitCode = treeExitCode(result.findings)
+    const lacksAclEntries = result.findings.some(({ code }) => code === 'znode.masked-acl')
+    process.exitCode = lacksAclEntries ? ExitCode.Findings : treeExitCode(result.findings)
     return result
   }
 }

@@ -1,4 +1,5 @@
 import { example, StreamCommand } from '../../cli/base-command.ts'
+import { ExitCode, exitCodeOfWalk } from '../../cli/exit-codes.ts'
 import { criteriaOf, FIND, GREP, quietExitCode } from '../../cli/flags/find.ts'
 import { liveContext, RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import type { ZnodeJson } from '../../render/znode/json.ts'
@@ -13,7 +14,7 @@ export type JsonLine = ZnodeJson
 export default class ZnodeFind extends StreamCommand {
   static override summary = 'Find znodes on a running ensemble.'
   static override description =
-    'Print the znodes that match all criteria (path, kind, size, age, owner, ACL or value), sorted by path. Ages count back from now to the last change of the value. Servers report container and TTL znodes as persistent. Finding nothing exits with 0. With --quiet it exits with 1, or with 3 if some znodes may not be read.\n\nRead-only, but reads every znode until --limit is reached, in batches on 3.6 and later. ACLs (--acl, --format jsonl) take one request each. Use --rate to limit the load on the server, or "zkops snapshot find" to avoid it.'
+    'Print the znodes that match all criteria (path, kind, size, age, owner, ACL or value), sorted by path. Ages count back from now to the last change of the value. Servers report container and TTL znodes as persistent. Finding nothing exits with 0, or with 1 under --quiet. Unreadable znodes give exit code 3.\n\nRead-only, but reads every znode until --limit is reached, in batches on 3.6 and later. ACLs (--acl, --format jsonl) take one request each. Use --rate to limit the load on the server, or "zkops snapshot find" to avoid it.'
   static override examples = [
     example('Find by kind, with owner and time.', '/app --kind persistent,ephemeral --long'),
     example('Print stats and ACLs as JSON lines, through one address.', '/app --format jsonl -c zk1'),
@@ -48,11 +49,12 @@ export default class ZnodeFind extends StreamCommand {
       for await (const batch of findInBatches(source, criteria)) this.output.write(batch.map(line).join(''))
     }
     this.reportAfterOutput(source.findings)
+    process.exitCode = exitCodeOfWalk(source.findings)
   }
 
   private async searchQuietly(source: TreeSource, criteria: FindCriteria): Promise<void> {
     const isFound = await hasMatch(source, criteria)
-    const isComplete = source.findings.every(({ code }) => code !== 'znode.not-readable')
+    const isComplete = exitCodeOfWalk(source.findings) === ExitCode.Ok
     process.exitCode = quietExitCode({ isFound, isComplete })
     if (!isFound) this.report(source.findings)
   }

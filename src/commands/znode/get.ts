@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
+import { exitCodeOfWalk } from '../../cli/exit-codes.ts'
 import { liveContext, STAT, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { takesBytes } from '../../cli/terminal/stdout.ts'
@@ -84,6 +85,7 @@ export default class ZnodeGet extends ZkopsCommand {
       else if (value.path !== root.path) descendants.push(pathAndValueJson(redact(value)))
     }
     if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
+    process.exitCode = exitCodeOfWalk(source.findings)
     return { ...valueJson(redact(root), source), descendants }
   }
 }

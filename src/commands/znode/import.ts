@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
-import { accept, onConflict, parseWritablePath, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
+import { acceptForChange, onConflict, parseWritablePath, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { planImport } from '../../operations/znode/import.ts'
 import { openExport } from '../../znodes/stream/export-read.ts'
@@ -31,7 +31,7 @@ export default class ZnodeImport extends ZnodeChangeCommand {
       parse: parseWritablePath,
     }),
     'on-conflict': onConflict({ default: 'refuse' }),
-    ...accept('edited', 'redacted', 'masked-acl', 'znode-type', 'sequence-counter', 'data-version'),
+    ...acceptForChange('edited', 'redacted', 'masked-acl', 'znode-type', 'sequence-counter', 'data-version'),
     ...ZNODE_CHANGE,
   }
 

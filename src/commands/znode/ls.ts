@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
+import { exitCodeOfWalk } from '../../cli/exit-codes.ts'
 import { liveContext, RATE, STAT, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { countBelow, descendants, listNames, listZnode } from '../../operations/znode/list.ts'
 import { type ListingJson, listingJson } from '../../render/znode/json.ts'
@@ -13,7 +14,7 @@ import type { TreeSource } from '../../znodes/source.ts'
 export default class ZnodeLs extends ZkopsCommand {
   static override summary = 'List the children of a znode on a running ensemble.'
   static override description =
-    "Read from one server, which may be slightly behind the leader unless you pass --sync. A warning is printed first if the list may exceed the clients' jute.maxbuffer. --long also reads each child, and --json its ACL. Read-only."
+    "Read from one server, which may be slightly behind the leader unless you pass --sync. A warning is printed first if the list may exceed the clients' jute.maxbuffer. --long also reads each child, and --json its ACL. Unreadable znodes give exit code 3. Read-only."
   static override examples = [
     example('List the children of the root.'),
     example('Show type, size and version, through one address.', '/app --long -c zk1'),
@@ -39,6 +40,7 @@ export default class ZnodeLs extends ZkopsCommand {
     return withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
       const listing = await this.list(source, path, flags)
       if (flags.stat) this.print(statText(await znodeAt(source, path), source, this.stdoutTerminal.style))
+      process.exitCode = exitCodeOfWalk(source.findings)
       return listing
     })
   }

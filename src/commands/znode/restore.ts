@@ -5,7 +5,14 @@ import { treeEnsemble } from '../../cli/default-input.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
-import { accept, CONFIRM, checkConfirmedPath, FROM, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
+import {
+  acceptForChange,
+  CONFIRM,
+  checkConfirmedPath,
+  FROM,
+  ZNODE_CHANGE,
+  ZNODE_PATH,
+} from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { openInput } from '../../input/open.ts'
 import { planRestore, rethrowSourceError } from '../../operations/znode/restore.ts'
@@ -15,7 +22,7 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
   static override summary = 'Undelete or restore a subtree from snapshots and logs.'
   static override description = [
     'Put a subtree back into the running ensemble as it was at a point in time. Deleted znodes are created, and changed values and ACLs are set back. Znodes created since are kept unless you pass --prune. Outside the subtree, only missing ancestors are created.',
-    '--from is the data directory of any member, even a running one, or a copy; --repo reads a backup repository (default: backup.repo). Ephemeral znodes are not recreated. Missing or outdated logs and digest mismatches are refused (exit 5). If interrupted, run the same command again. "zkops znode undo" reverts the restore.',
+    '--from is the data directory of any member, even a running one, or a copy; --repo reads a backup repository (default: backup.repo). Ephemeral znodes are not recreated. Missing or outdated logs, digest mismatches and the data of another ensemble are refused (exit 5). If interrupted, run the same command again. "zkops znode undo" reverts the restore.',
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
   static override examples = [
@@ -36,7 +43,7 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
     ...FROM,
     ...BACKUP_SOURCE,
     prune: Flags.boolean({ summary: 'Also delete the znodes that were created since, except ephemeral ones.' }),
-    ...accept('not-proved', 'znode-type', 'sequence-counter', 'data-version'),
+    ...acceptForChange('not-proved', 'znode-type', 'sequence-counter', 'data-version'),
     ...SECRETS,
     ...CONFIRM,
     ...ZNODE_CHANGE,
@@ -54,7 +61,14 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
     const input = await openInput({ ...this.input(flags), ...source }, 'tree')
     const tree = await openOfflineTree(input).catch((error: unknown) => rethrowSourceError(error, flags.from))
     const { prune, 'show-secrets': showSecrets } = flags
-    const options = { ...this.changeOptions(flags, args.znode), path: args.znode, tree, prune, showSecrets }
+    const options = {
+      ...this.changeOptions(flags, args.znode),
+      path: args.znode,
+      tree,
+      sourceHosts: input.point?.hosts,
+      prune,
+      showSecrets,
+    }
     return withConnection(await this.target(flags), liveContext(this.signal), async (connection) =>
       this.applyPrepared(await planRestore(connection, options), flags),
     )

@@ -5,7 +5,7 @@ import { SELECTION } from '../../cli/flags/common.ts'
 import { criteriaOf, FIND } from '../../cli/flags/find.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import {
-  accept,
+  acceptForChange,
   CONFIRM,
   checkConfirmedPath,
   IF_VERSION,
@@ -45,7 +45,7 @@ export default class ZnodeRm extends ZnodeChangeCommand {
     'if-version': { ...IF_VERSION, exclusive: ['recursive'] },
     ...FILTERS,
     limit: Flags.integer({ summary: 'Maximum number of znodes to delete.', min: 0, ...SELECTION }),
-    ...accept('masked-acl'),
+    ...acceptForChange('masked-acl'),
     ...CONFIRM,
     ...ZNODE_CHANGE,
   }
@@ -57,6 +57,10 @@ export default class ZnodeRm extends ZnodeChangeCommand {
     const hasFilters = Object.entries(criteria).some(([name, value]) => name !== 'below' && value !== undefined)
     if (!recursive && (keepRoot || hasFilters)) {
       throw new ZkopsError('usage', `${keepRoot ? '--keep-root requires' : 'filters require'} --recursive`)
+    }
+    if (criteria.data === '') {
+      const hint = 'Pass a pattern. To delete znodes with any value, omit --data.'
+      throw new ZkopsError('usage', 'invalid --data: an empty pattern matches every value', { hint })
     }
     const needsConfirmation = recursive && flags.execute && !flags['dry-run']
     checkConfirmedPath(flags.confirm, args.znode, needsConfirmation ? '--recursive with --execute' : undefined)

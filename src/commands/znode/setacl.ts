@@ -4,7 +4,7 @@ import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { fileFlag, REPEATABLE } from '../../cli/flags/common.ts'
 import { liveContext } from '../../cli/flags/live.ts'
-import { accept, CONFIRM, checkConfirmedPath, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
+import { acceptForChange, CONFIRM, checkConfirmedPath, ZNODE_CHANGE, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { aclRequest } from '../../operations/znode/change/acl-input.ts'
 import { readValue } from '../../operations/znode/change/value-input.ts'
@@ -40,7 +40,7 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
     'digest-password-file': fileFlag({ summary: 'File whose first line is the password for digest:USER.' }),
     'digest-algorithm': Flags.string({ summary: 'digestAlg of the servers (default: SHA1).', helpValue: '<name>' }),
     recursive: Flags.boolean({ char: 'r', charAliases: ['R'], summary: 'Also set the ACL of all descendants.' }),
-    ...accept('lockout', 'masked-acl'),
+    ...acceptForChange('lockout', 'masked-acl'),
     ...CONFIRM,
     ...ZNODE_CHANGE,
   }

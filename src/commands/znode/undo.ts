@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
-import { accept, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
+import { acceptForChange, ZNODE_CHANGE } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
 import { type ChangeList, listChanges } from '../../operations/znode/change/recorded.ts'
 import { planUndo } from '../../operations/znode/undo.ts'
@@ -26,8 +26,8 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
   }
   static override flags = {
     list: Flags.boolean({ summary: 'List the recorded changes and their ids.', exclusive: ['execute'] }),
-    parents: Flags.boolean({ char: 'p', summary: 'Create missing parents, with empty data and an open ACL.' }),
-    ...accept('wrong-ensemble', 'sequence-counter', 'data-version'),
+    parents: Flags.boolean({ char: 'p', summary: 'Create missing parents, with empty data and the default ACL.' }),
+    ...acceptForChange('sequence-counter', 'data-version'),
     ...ZNODE_CHANGE,
   }
 
@@ -35,7 +35,8 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
     const { args, flags } = await this.parse(ZnodeUndo)
     const printNote = (text: string) => this.note(printable(this.advice(text)))
     const options = { ...this.changeOptions(flags), id: args.id, parents: flags.parents, notify: printNote }
-    return withConnection(await this.target(flags), liveContext(this.signal), async (connection) => {
+    const context = { ...liveContext(this.signal), onlyReads: flags.list }
+    return withConnection(await this.target(flags), context, async (connection) => {
       if (!flags.list) return this.applyPrepared(await planUndo(connection, options), flags)
       const list = await listChanges(connection)
       return this.present(list, changeListText)

@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { example, StreamCommand } from '../../cli/base-command.ts'
+import { ExitCode } from '../../cli/exit-codes.ts'
 import { textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, ZNODE } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
@@ -42,6 +43,9 @@ export default class ZnodeWatch extends StreamCommand {
       children: flags.children,
       recursive: flags.recursive,
       count: flags.count,
+      onDenied: () => {
+        process.exitCode = ExitCode.Input
+      },
       onChange: (watchReport) => {
         this.output.write(line(watchReport))
         this.output.flush()

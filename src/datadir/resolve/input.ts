@@ -37,6 +37,8 @@ interface FetchedPoint {
   /** Why the backups may not reach the point. */
   readonly behind: string | undefined
   readonly deletion: LoggedDeletion | undefined
+  /** The hosts that the backups were read from. */
+  readonly hosts?: readonly string[]
 }
 
 /** The directories of one server. */

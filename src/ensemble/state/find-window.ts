@@ -36,7 +36,7 @@ export async function windowsOf(
 ): Promise<readonly StoredWindow[]> {
   const now = new Date()
   const privateWindows = state === undefined ? [] : [readWindow(silenceFileOf(state), now)]
-  return [...privateWindows, ...(await sharedWindows(windowAddresses(target, discovered), now))]
+  return [...privateWindows, ...(await sharedWindows(windowAddresses(target, discovered), target.scopes, now))]
 }
 
 /** Of the active windows, the one that ends last. */

@@ -98,7 +98,7 @@ async function selectChecks(options: SilenceOptions): Promise<SelectedChecks> {
   }
 
   const addresses = options.shared || stateFile === undefined ? windowAddresses(target) : []
-  const file = isShared({ addresses }) ? sharedFileOf(addresses) : silenceFileOf(stateFile!)
+  const file = isShared({ addresses }) ? sharedFileOf(addresses, target.scopes) : silenceFileOf(stateFile!)
   return { target, ensemble, stateFile, storedWindows, location: { file, addresses } }
 }
 

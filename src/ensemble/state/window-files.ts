@@ -1,10 +1,12 @@
 /*
  * The files of maintenance windows. A private window is stored next to one state file. A shared window is stored in a
- * host-wide directory and lists client addresses, so that a check finds it however it selects the ensemble.
+ * host-wide directory and lists client addresses, so that a check finds it however it selects the ensemble. It also
+ * names the cluster or engine, because pods and containers have the same addresses in many of them.
  */
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { normalizeHost } from '../../config/ensemble.ts'
+import { areApart, type Scope } from '../../config/inventory/scope.ts'
 import type { MemberAddress } from '../../net/observe/model.ts'
 import { systemErrorCode } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
@@ -29,14 +31,21 @@ export interface StoredWindow {
   readonly problem: string | null
   /** The client addresses that a shared window applies to. */
   readonly addresses: readonly string[]
+  /** Absent for hosts, and in the windows of earlier releases. */
+  readonly scopes?: readonly Scope[] | undefined
 }
 
 const NAME_HASH_LENGTH = 16
 
 const sharedDirectory = (): string => resolve(process.env.ZKOPS_MAINTENANCE_DIR || '/var/lib/zkops-maintenance')
 
-export function sharedFileOf(addresses: readonly string[]): string {
-  const name = sha256(addresses.join(',')).slice(0, NAME_HASH_LENGTH)
+/** Only the server and the namespace count, because users may name one cluster by different contexts. */
+export const windowScopes = ({ scopes }: Target): readonly Scope[] | undefined =>
+  scopes?.map(({ tool, endpoint, namespace }) => ({ tool, endpoint, namespace }))
+
+export function sharedFileOf(addresses: readonly string[], scopes: readonly Scope[] = []): string {
+  const places = scopes.flatMap(({ endpoint, namespace }) => [endpoint, namespace])
+  const name = sha256([...addresses, ...places].join(',')).slice(0, NAME_HASH_LENGTH)
   return join(sharedDirectory(), `${name}.silence`)
 }
 
@@ -59,27 +68,35 @@ export function normalizedAddress(address: string): string {
 
 export function readWindow(file: string, at: Date): StoredWindow {
   try {
-    const { from, until, why, by, addresses } = JSON.parse(readTextFile(file, LIMITS.state))
+    const { from, until, why, by, addresses, scopes } = JSON.parse(readTextFile(file, LIMITS.state))
     const isValid = [from, until, why, by].every((field) => typeof field === 'string')
     const stored = isValid ? { from, until, why, by } : undefined
     const isActive = stored !== undefined && Date.parse(until) > at.getTime()
     const state = isActive ? { silence: stored } : { silence: null, expired: stored }
-    return { file, ...state, problem: null, addresses: Array.isArray(addresses) ? addresses : [] }
+    const place = {
+      addresses: Array.isArray(addresses) ? addresses : [],
+      scopes: Array.isArray(scopes) && scopes.length > 0 ? scopes.map((scope) => ({ ...scope })) : undefined,
+    }
+    return { file, ...state, ...place, problem: null }
   } catch (error) {
     return unreadable(file, systemErrorCode((error as Error).cause))
   }
 }
 
-/** Returns the shared windows that list one of the addresses, and those that cannot be read. */
-export async function sharedWindows(addresses: readonly string[], at: Date): Promise<readonly StoredWindow[]> {
+/** Returns the shared windows that list one of the addresses in these scopes, and those that cannot be read. */
+export async function sharedWindows(
+  addresses: readonly string[],
+  scopes: readonly Scope[] | undefined,
+  at: Date,
+): Promise<readonly StoredWindow[]> {
   const directory = sharedDirectory()
   const windows = await readdir(directory).then(
     (names) => names.filter((name) => name.endsWith('.silence')).map((name) => readWindow(join(directory, name), at)),
     (error) => [unreadable(directory, systemErrorCode(error))],
   )
-  return windows.filter(
-    (window) => window.problem !== null || window.addresses.some((address) => addresses.includes(address)),
-  )
+  const applies = (window: StoredWindow): boolean =>
+    window.addresses.some((address) => addresses.includes(address)) && !areApart(window.scopes, scopes)
+  return windows.filter((window) => window.problem !== null || applies(window))
 }
 
 function unreadable(file: string, code: string | undefined): StoredWindow {

@@ -9,7 +9,7 @@ import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { makeDirectories, removeFile, setAttributes } from '../../support/owner/fs.ts'
 import type { Target } from '../inventory/target.ts'
 import { ownerOf } from './state-owner.ts'
-import type { Silence, StoredWindow } from './window-files.ts'
+import { type Silence, type StoredWindow, windowScopes } from './window-files.ts'
 
 export async function writeWindow(
   file: string,
@@ -18,7 +18,7 @@ export async function writeWindow(
   target: Target,
 ): Promise<void> {
   const shared = addresses.length > 0
-  const scope = shared ? { addresses } : { owner: ownerOf(target) }
+  const scope = shared ? { addresses, scopes: windowScopes(target) } : { owner: ownerOf(target) }
   const bytes = Buffer.from(`${JSON.stringify({ ...silence, ...scope }, null, 1)}\n`)
   try {
     const created = await makeDirectories(dirname(file), shared ? 0o755 : 0o700)

@@ -109,6 +109,8 @@ export interface Session {
   readonly lost: Promise<ZkopsError>
   /** The highest zxid seen in a reply. The native client does not report it. */
   lastZxid?(): bigint
+  /** The `host:port` of the current server. The native client does not report it. */
+  server?(): string | undefined
   /** Returns the created path. Containers and TTLs throw `server.unimplemented` on 3.4. */
   create(path: string, data: Uint8Array | null, mode?: CreateMode, options?: CreateOptions): Promise<string>
   get(path: string): Promise<Buffer | null>

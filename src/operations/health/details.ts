@@ -15,6 +15,7 @@ import { type BackupFacts, backupFacts } from './backup.ts'
 import { certificatesOf } from './certificate-details.ts'
 import type { CertificateValidity } from './certs/validity.ts'
 import { type CountSamples, type DataFacts, dataFacts, recount } from './data.ts'
+import { readFormerVoters } from './former-voters.ts'
 import type { HostDetails, LocalFacts } from './local.ts'
 import type { Measured } from './measure.ts'
 import { mergeMetrics } from './merge-metrics.ts'
@@ -41,6 +42,8 @@ export interface HealthDetails {
   readonly nextStarts?: ReadonlyMap<string, readonly Answer[]> | undefined
   /** Null unless a backup repository is configured. */
   readonly backup?: BackupFacts | null
+  /** The voters that a standalone server stores, if there are several. */
+  readonly formerVoters?: readonly number[]
   /** The latency measurements of this run. */
   readonly measured?: Measured
   /** Only for the members that had outstanding requests. */
@@ -58,6 +61,8 @@ export interface DetailOptions {
   readonly rules: readonly Rule[]
   /** The operator has switched the rule client-port off, so a TLS port that is not queried gets no handshake. */
   readonly sparesClientPorts?: boolean
+  /** A session is a write, which would endanger a member. */
+  readonly avoidsSessions?: boolean
   readonly signal: AbortSignal
 }
 
@@ -98,8 +103,9 @@ export async function collectDetails(
   const recounted = comparesCounts ? recount(overview.members, target, signal) : undefined
   const backup =
     isSelected('health.backup-age') && options.backup ? backupFacts(options.backup, target.timeoutMs, signal) : null
+  const formerVoters = readFormerVoters(overview.members, target, options)
   // The queries run in parallel. Awaiting them together leaves no rejection unhandled.
-  await Promise.all([portProbes, nextStarts, certificates, clients, data, recounted, backup])
+  await Promise.all([portProbes, nextStarts, certificates, clients, data, recounted, backup, formerVoters])
 
   const details: HealthDetails = {
     local: hostDetails?.facts ?? NO_DETAILS.local,
@@ -112,6 +118,7 @@ export async function collectDetails(
     data: await data,
     recounted: await recounted,
     backup: await backup,
+    formerVoters: await formerVoters,
     clockOriginMs: Date.now() - Number(process.hrtime.bigint() / 1_000_000n),
   }
   return { overview, details }

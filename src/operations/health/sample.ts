@@ -84,6 +84,7 @@ export async function takeSample(request: SampleRequest): Promise<Sample> {
     ...options,
     rules: appliedRules,
     sparesClientPorts,
+    avoidsSessions: !mayWrite,
   })
   options.onObserved?.(overview.members)
 

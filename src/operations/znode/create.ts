@@ -3,16 +3,19 @@
 import { aclSummary, isStoredAs, OPEN, PERM } from '../../change/znodes/acl.ts'
 import { CREATED, NO_PARENT } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
+import { defaultAcl } from '../../change/znodes/default-acl.ts'
 import { findDenial } from '../../change/znodes/denial.ts'
-import { type Content, isFound, type LiveZnode, sameData } from '../../change/znodes/model.ts'
+import { type Content, isFound, type LiveZnode, type NewContent, sameData } from '../../change/znodes/model.ts'
 import { subjectOrderNotes } from '../../change/znodes/parse-acl.ts'
 import { emptyParent } from '../../change/znodes/planner.ts'
-import { readZnode } from '../../change/znodes/read.ts'
+import { readStats, readZnode } from '../../change/znodes/read.ts'
 import { record } from '../../change/znodes/tally.ts'
 import { dataHash } from '../../change/znodes/undo-file.ts'
 import { refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { parentPath } from '../../support/znode-path.ts'
 import { MAX_TTL_MS } from '../../znodes/stream/export-format.ts'
+import type { Notes } from './change/caveats.ts'
 import { type ChangeOptions, openPlanContext, type PlanContext, systemRefusal } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
 
@@ -28,15 +31,16 @@ export interface CreateOptions extends ChangeOptions {
 }
 
 export async function planCreate(connection: Connection, options: CreateOptions): Promise<PreparedZnodes> {
-  const { path, data, acl = OPEN, ttlMs } = options
+  const { path, data, acl, ttlMs } = options
   if (ttlMs !== undefined) checkTtl(ttlMs)
   const type = requestedType(options)
-  const content: Content = { data, acl, type, ttlMs }
+  const content: NewContent = { data, acl, type, ttlMs }
   // The key identifies this request, so that an interrupted run of the same command can be resumed.
-  const key = { ...content, data: dataHash(data) }
+  const key = { ...content, acl: acl ?? OPEN, data: dataHash(data) }
   const parents = options.parents ? emptyParent : undefined
-  const planning = await openPlanContext(connection, { kind: 'znode create', path, key, parents }, options)
-  const { planner, earlier, access } = planning
+  const request = { kind: 'znode create', path, key, parents, namedAcl: acl }
+  const planning = await openPlanContext(connection, request, options)
+  const { planner, earlier } = planning
   const refused = systemRefusal(connection, path)
   if (refused !== undefined) return prepare(planning, { refused })
 
@@ -45,28 +49,32 @@ export async function planCreate(connection: Connection, options: CreateOptions)
     await planner.create(path, content)
   } else if (isFound(live) && earlier.isProvisional(live)) {
     // An interrupted run has created the znode, but has not given it its final value or ACL.
-    await planner.update(live, content)
+    const [parent] = await readStats(connection, [parentPath(path)])
+    await planner.update(live, { ...content, acl: acl ?? defaultAcl(parent!) })
   } else if (!options.mayExist && !isFromEarlierRun(planning, live, content)) {
     record(planner.observed.conflicts, { path, reason: 'already exists' })
     const why = `${path} already exists. To change its value, use "set" in place of "create"`
     return prepare(planning, { refused: (await findDenial(planning, 'create', path)) ?? refusal('conflict', why) })
   }
 
-  const hasDefaultTypeAndAcl = type === 'persistent' && options.acl === undefined
   const noParentMessage = `the parent of ${path} does not exist. Pass --parents to create it`
   const lacksParent = planner.observed.conflicts.first[0]?.reason === NO_PARENT
   return prepare(planning, {
     refused: lacksParent ? refusal('conflict', noParentMessage) : undefined,
     // Another client may create a missing ancestor in the meantime, which does not affect the result.
     isHarmless: (conflict) => conflict.path !== path && conflict.reason === CREATED,
-    // Notes whose condition is false are left out of the plan.
-    notes: [
-      !hasDefaultTypeAndAcl && contentNote(path, { ...content, acl: access.expand(acl) }),
-      ...subjectOrderNotes(acl),
-      !access.grants(acl, PERM.read) &&
-        'That ACL is not known to grant the caller READ permission, which an undo needs.',
-    ],
+    notes: contentNotes(planning, path, content),
   })
+}
+
+function contentNotes({ access }: PlanContext, path: string, content: NewContent): Notes {
+  const { type, acl } = content
+  if (acl === undefined) return [type !== 'persistent' && contentNote(path, content)]
+  return [
+    contentNote(path, { ...content, acl: access.expand(acl) }),
+    ...subjectOrderNotes(acl),
+    !access.grants(acl, PERM.read) && 'That ACL is not known to grant the caller READ permission, which an undo needs.',
+  ]
 }
 
 function checkTtl(ttlMs: number): void {
@@ -83,14 +91,14 @@ function requestedType({ container, ttlMs }: CreateOptions): Content['type'] {
  * Whether the interrupted run that is being resumed created this znode: it has the requested content, or that run gave
  * it an ACL which now hides the content.
  */
-function isFromEarlierRun({ resumed, earlier }: PlanContext, live: LiveZnode, { data, acl }: Content): boolean {
+function isFromEarlierRun({ resumed, earlier }: PlanContext, live: LiveZnode, { data, acl }: NewContent): boolean {
   if (resumed === undefined) return false
-  const isSame = isFound(live) && sameData(live.data, data) && isStoredAs(acl, live.acl)
+  const isSame = isFound(live) && sameData(live.data, data) && (acl === undefined || isStoredAs(acl, live.acl))
   return isSame || earlier.hasRestrictiveAcl(live.path)
 }
 
-function contentNote(path: string, { type, ttlMs, data, acl }: Content): string {
+function contentNote(path: string, { type, ttlMs, data, acl }: NewContent): string {
   const kind = type === 'ttl' ? `a znode with a TTL of ${ttlMs} ms` : `a ${type} znode`
-  const nullData = data === null ? 'null data and ' : ''
-  return `${path} is ${kind}, with ${nullData}the ACL ${aclSummary(acl)}.`
+  const parts = [data === null && 'null data', acl && `the ACL ${aclSummary(acl)}`].filter(Boolean)
+  return parts.length === 0 ? `${path} is ${kind}.` : `${path} is ${kind}, with ${parts.join(' and ')}.`
 }

@@ -2,17 +2,16 @@
 
 import type { Connection } from '../../change/znodes/connection.ts'
 import { findDenial } from '../../change/znodes/denial.ts'
-import { znodeFinding } from '../../change/znodes/findings.ts'
 import { type FoundZnode, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
 import { record } from '../../change/znodes/tally.ts'
-import { textOf } from '../../formats/txnlog/filter.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { checkSessionId } from '../../support/id64.ts'
 import { plural } from '../../support/plural.ts'
 import { cheapTest, type FindCriteria } from '../../znodes/find-criteria.ts'
 import { liveAcls, noZnode } from '../../znodes/live/znode.ts'
 import { walkSubtree } from '../../znodes/stream/live.ts'
+import { searchedText } from '../../znodes/value-filter.ts'
 import { compileMatcher } from '../../znodes/value-matcher.ts'
 import { ownerFindings } from './change/owners.ts'
 import {
@@ -56,8 +55,6 @@ export async function planRemove(connection: Connection, options: RemoveOptions)
   await planDeletes(planning, recursive ? walkSubtree(connection, path) : [root], options)
   await planning.planner.finish()
   const findings = planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)
-  const emptyFilter = '--data is empty, so it matches every value'
-  if (criteria.data === '') findings.push(znodeFinding('znode.empty-argument', 'warning', emptyFilter, { path }))
   return prepare(planning, {
     findings,
     notes: [
@@ -159,4 +156,4 @@ function checkOwnerId(criteria: FindCriteria, owners: ReadonlySet<bigint>): void
   checkSessionId(reading, (id) => owners.has(BigInt.asIntN(64, id)))
 }
 
-const valueText = ({ data }: LiveZnode): string => (data == null ? '' : textOf(data))
+const valueText = ({ data }: LiveZnode): string => (data == null ? '' : searchedText(data))

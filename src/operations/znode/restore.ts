@@ -4,15 +4,12 @@
  */
 
 import { type CheckedDeletion, checkDeletion } from '../../backup/later-deletion.ts'
-import { membershipIn, originFindings } from '../../backup/origin.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
 import { type Content, isFound } from '../../change/znodes/model.ts'
 import { readZnode } from '../../change/znodes/read.ts'
 import { counterOf, NO_SEQUENCE, sequenceOf } from '../../change/znodes/sequence.ts'
 import { tallyText } from '../../change/znodes/tally.ts'
-import type { Ensemble } from '../../config/ensemble.ts'
-import { membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { isCode, nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
@@ -29,11 +26,14 @@ import { type ChangeOptions, openPlanContext, type PlanContext, systemRefusal } 
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
 import { type ValueDiff, valueDiff } from './change/value-diff.ts'
 import { EXACT_COPY } from './import.ts'
+import { otherOriginReason } from './restore-origin.ts'
 import { restorableContent, SubtreeRestore } from './subtree-restore.ts'
 
 export interface RestoreOptions extends ChangeOptions {
   readonly path: string
   readonly tree: OfflineTree
+  /** The hosts that a backup was read from. */
+  readonly sourceHosts?: readonly string[] | undefined
   readonly prune: boolean
   readonly showSecrets?: boolean
 }
@@ -59,11 +59,12 @@ export async function planRestore(connection: Connection, options: RestoreOption
 
   // The first run was checked, and its own writes have changed the live stats since.
   const isFirstRun = planning.resumed === undefined
-  const originWarnings = originFindings(await membershipIn(tree, connection.signal), await liveMembership(connection))
-  const isComparable = isFirstRun && originWarnings.length === 0
+  const whyForeign = isFirstRun ? await otherOriginReason(connection, options) : undefined
+  const isComparable = isFirstRun && whyForeign === undefined
   const { findings, objection } = await checkedDeletion(connection, tree, isComparable)
   const whyOutdated = isFirstRun ? (objection ?? (await outdatedReason(connection, options))) : undefined
-  const refused = systemRefusal(connection, path) ?? unverifiedRefusal(options, whyOutdated)
+  const refused =
+    systemRefusal(connection, path) ?? originRefusal(options, whyForeign) ?? unverifiedRefusal(options, whyOutdated)
   if (refused !== undefined) return prepare(planning, { refused, findings })
 
   await planAncestors(planning, parentContentOf)
@@ -78,7 +79,6 @@ export async function planRestore(connection: Connection, options: RestoreOption
     diff: singleValueDiff(planning, changedValue, showSecrets),
     findings: [
       ...findings,
-      ...originWarnings,
       ...tallyWarning('znode.kept', keptEphemerals, keptMessage),
       ...(planning.edits.phases.delete.count === 0 ? [] : await ownerFindings(planning)),
     ],
@@ -110,12 +110,6 @@ async function checkedDeletion(
   const unchecked = { findings, objection: undefined }
   if (deletion === undefined || !isComparable) return unchecked
   return (await checkDeletion(connection, deletion, findings).catch(nullUnlessFatal)) ?? unchecked
-}
-
-/** Null if the servers publish none, or the session may not read it. */
-async function liveMembership(connection: Connection): Promise<Ensemble | null> {
-  const config = await connection.read((session) => session.config()).catch(nullUnlessFatal)
-  return membershipOf(config?.text.split('\n') ?? [], 'config-znode')
 }
 
 function restorePointText({ zxid, timeMs }: OfflineTree): string {
@@ -156,6 +150,12 @@ async function planAncestors(
     const live = await readZnode(connection, parentPath(path))
     if (isFound(live)) await planner.keep(live, await parentContentOf(live.path))
   }
+}
+
+function originRefusal({ accept }: RestoreOptions, whyForeign: string | undefined): Refusal | undefined {
+  if (whyForeign === undefined || accept.includes('wrong-ensemble')) return undefined
+  const advice = 'Use the files of this ensemble, or pass --accept wrong-ensemble if its data has moved here'
+  return refusal('wrong-ensemble', `${whyForeign}. ${advice}`)
 }
 
 /** Restoring from an inconsistent or incomplete tree would write wrong data, and --prune would delete valid znodes. */

@@ -102,7 +102,7 @@ export class SessionWatch {
   private async readAndWatch(path: string): Promise<ListedState> {
     const { armed } = this
     const { session, real } = this.live
-    const { path: root, children, recursive } = this.options
+    const { path: root, children, recursive, onDenied } = this.options
     const onZnodeEvent: OnEvent = ({ type }) => this.enqueue(path, type)
     // A deletion fires both watches, and only the znode's own is reported.
     const onChildEvent: OnEvent = ({ type }) => {
@@ -111,7 +111,7 @@ export class SessionWatch {
     }
 
     const read = path === root ? readRoot : readDescendant
-    const state = await read(session, real(path), armed.znodes.has(path) ? undefined : onZnodeEvent)
+    const state = await read(session, real(path), armed.znodes.has(path) ? undefined : onZnodeEvent, onDenied)
     // Only the root is watched while it is missing.
     if (path === root || state.stat !== null) armed.znodes.add(path)
     if (state.stat === null || !(children || recursive)) return { ...state, names: [] }

@@ -3,13 +3,12 @@
 import { accessOf } from '../../change/znodes/access.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { findDenial } from '../../change/znodes/denial.ts'
-import { type FoundZnode, isFound, type LiveZnode } from '../../change/znodes/model.ts'
+import { isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { readZnode } from '../../change/znodes/read.ts'
 import { record } from '../../change/znodes/tally.ts'
 import { dataHash } from '../../change/znodes/undo-file.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { type Refusal, withNotes } from '../../support/change.ts'
-import { warn } from '../../support/warn.ts'
 import { noZnode } from '../../znodes/live/znode.ts'
 import { refuseSecret } from '../../znodes/value.ts'
 import { type ChangeOptions, openPlanContext, otherVersionRefusal, systemRefusal } from './change/plan-context.ts'
@@ -22,7 +21,7 @@ export interface SetOptions extends ChangeOptions {
   readonly path: string
   /** The new value. Null writes null data, and undefined opens the editor. */
   readonly data: Uint8Array | null | undefined
-  /** The source of the value, or `-` for standard input. A failed command can leave it empty, so erasing gives a warning. */
+  /** The source of the value, or `-` for standard input. */
   readonly file: string | undefined
   readonly ifVersion: number | undefined
   readonly showSecrets: boolean
@@ -65,7 +64,6 @@ async function planWrite(connection: Connection, options: SetOptions): Promise<P
 
   await planning.planner.update(live, { data })
   if (planning.edits.phases.set.count === 0) return prepare(planning)
-  if (options.file !== undefined) warnIfErased(live, data)
   return prepare(planning, {
     detail: `, replacing version ${live.stat.version}`,
     // A write is planned, so `data` is defined.
@@ -101,10 +99,4 @@ async function obtainNewValue(
     refuseSecret({ path, bytes: live.data, decoded: undefined, secret: secretIn(Buffer.from(realPath), live.data) })
   }
   return editValue(path, live.data)
-}
-
-function warnIfErased({ path, stat }: FoundZnode, data: SetOptions['data']): void {
-  if (data?.length === 0 && stat.dataLength > 0) {
-    warn(`the input is empty, so this erases the value of ${path}. To revert the write, use "zkops znode undo".`)
-  }
 }

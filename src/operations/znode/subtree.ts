@@ -1,6 +1,5 @@
 /* Plans the writes that put a subtree on an ensemble, for "znode import" and "znode cp". */
 
-import { OPEN } from '../../change/znodes/acl.ts'
 import { CREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
@@ -27,7 +26,8 @@ export interface SubtreeSource {
   readonly root: string
   /** In tree order. A record without an ACL keeps that of an existing znode, and with null data also its value. */
   readonly records: AsyncIterable<ZnodeRecord> | Iterable<ZnodeRecord>
-  readonly lacksAcls?: boolean
+  /** The ACLs of the records give way to stricter ones at the target. */
+  readonly yieldsAcls?: boolean
   /** The time of the records that have none of their own. */
   readonly readAt?: string
   /** Called after the last record. */
@@ -38,7 +38,7 @@ export interface SubtreeOptions extends ChangeOptions {
   /** The path that the root of the source gets. */
   readonly path: string
   readonly onConflict: ConflictPolicy
-  /** For new znodes whose source has no ACL. Default: the open ACL. */
+  /** For new znodes whose source has no ACL. */
   readonly newAcl?: readonly Acl[] | undefined
 }
 
@@ -48,10 +48,10 @@ export async function planSubtree(
   source: SubtreeSource,
   options: SubtreeOptions,
 ): Promise<PreparedZnodes> {
-  const { path, onConflict, newAcl = OPEN } = options
+  const { path, onConflict, newAcl } = options
   const planning = await openPlanContext(
     connection,
-    { kind: source.kind, path, key: source.key, parents: emptyParent },
+    { kind: source.kind, path, key: source.key, parents: emptyParent, namedAcl: newAcl },
     options,
   )
   const rootRefusal = systemRefusal(connection, path)
@@ -59,7 +59,7 @@ export async function planSubtree(
 
   const systemPaths = tally<string>()
   const records = rebasedRecords(connection, source, path, systemPaths)
-  const merge = new SubtreeMerge(planning, onConflict, source.readAt, newAcl)
+  const merge = new SubtreeMerge(planning, { ...source, onConflict, newAcl })
   for await (const [sourceZnode, live] of lookUp(connection, records, ({ data }) => data?.length ?? 0)) {
     planning.tick()
     const pending = merge.plan(sourceZnode, live)
@@ -70,19 +70,13 @@ export async function planSubtree(
   const descendantRefusal = systemPath === undefined ? undefined : systemRefusal(connection, systemPath)
   const refused = descendantRefusal ?? merge.refusal()
   const extras = source.extras()
-  const needsAcl =
-    source.lacksAcls && options.newAcl === undefined && planning.observed.newAccess.notes('exceeding').length > 0
   return prepare(planning, {
     ...extras,
     refused: extras.refused ?? refused,
     // Another client may create a missing ancestor in the meantime.
     isHarmless: (conflict) => !isWithin(conflict.path, path) && conflict.reason === CREATED,
     findings: [...mergeFindings(merge), ...(extras.findings ?? [])],
-    notes: [
-      ...(extras.notes ?? []),
-      ...mergeNotes(merge),
-      needsAcl && 'Files have no ACL. To protect the new znodes, pass --acl.',
-    ],
+    notes: [...(extras.notes ?? []), ...mergeNotes(merge)],
   })
 }
 
@@ -108,8 +102,9 @@ function mergeFindings({ newer, redacted }: SubtreeMerge): Finding[] {
   ]
 }
 
-function mergeNotes({ guarded, skipped }: SubtreeMerge): Notes {
+function mergeNotes({ guarded, skipped, keptAcls }: SubtreeMerge): Notes {
   return [
+    keptAcls.count > 0 && `The ACL of ${tallyText(keptAcls)} is kept, because that of the source grants more.`,
     guarded.count > 0 &&
       `An undo may need another login: the caller is not known to have READ and DELETE permission on ${tallyText(guarded)}.`,
     skipped.count > 0 && `--on-conflict skip keeps ${tallyText(skipped)} with other content.`,

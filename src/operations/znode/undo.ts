@@ -62,7 +62,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
       editsEntries && 'Znodes that were created since keep their ACLs.',
     ],
     isHarmless: ({ reason }) => editsEntries && [DELETED, RECREATED].includes(reason),
-    begin: () => abortIfUnfinished(change),
+    onWritten: abortOnce(change),
   })
 }
 
@@ -88,10 +88,15 @@ function unconfirmedEnsembleFinding({ id, ensemble }: ZnodeJournal): Finding {
   return znodeFinding('znode.ensemble-unconfirmed', 'warning', warning)
 }
 
-async function abortIfUnfinished(change: ZnodeJournal): Promise<void> {
-  if (!isUnfinished(change)) return
-  const journal = await resumeJournal(change)
-  await journal.end('aborted', 'replaced by its undo')
+/** An unfinished change can be continued until its undo has written something. */
+function abortOnce(change: ZnodeJournal): () => Promise<void> {
+  let isOpen = isUnfinished(change)
+  return async () => {
+    if (!isOpen) return
+    isOpen = false
+    const journal = await resumeJournal(change)
+    await journal.end('aborted', 'replaced by its undo')
+  }
 }
 
 async function planReverts(

@@ -10,13 +10,19 @@ import type { WatchReport } from './watch.ts'
 export type ZnodeState = Pick<WatchReport, 'stat' | 'data'>
 
 /** Sets no watch on a missing znode, because the server would keep one for every deleted lock or queue entry. */
-export async function readDescendant(session: Session, path: string, onEvent?: OnEvent): Promise<ZnodeState> {
+export async function readDescendant(
+  session: Session,
+  path: string,
+  onEvent: OnEvent | undefined,
+  onDenied?: () => void,
+): Promise<ZnodeState> {
   const state = await session
     .read(path, onEvent)
     .catch(ignoreCodes('server.no-node'))
     .catch((error) => {
       if (!isCode(error, 'server.no-auth')) throw error
       warn(`${path} is not watched: permission denied by its ACL`)
+      onDenied?.()
     })
   return state ?? { stat: null, data: undefined }
 }

@@ -23,6 +23,8 @@ export interface WatchOptions {
   /** Stop after this number of events. */
   readonly count: number | undefined
   readonly onChange: (change: WatchReport) => void
+  /** Called for a descendant that may not be read, and so is not watched. */
+  readonly onDenied?: () => void
 }
 
 export interface WatchReport {

@@ -33,14 +33,22 @@ export const ZNODE_REFUSALS = errorCatalogue(SHARED, {
     cause: 'No entry is known to grant this session READ and ADMIN permission, so it could not undo the change.',
     remedy: 'Log in as a user whom the ACL names, add an entry for the caller, or pass --accept lockout.',
   },
+  'refused.login': {
+    summary: 'The login of zkCli.sh failed, so the change would be anonymous.',
+    cause: "On a member's host, the znode commands log in as zkCli.sh does. Only a read continues without that login.",
+    remedy: 'Fix the login, pass other credentials, or pass --no-host-credentials.',
+  },
   'refused.masked-acl': {
     summary: 'The digest hashes of an ACL are not available.',
-    cause: 'Servers replace them with x for a caller without ADMIN permission, so those entries cannot be restored.',
-    remedy: 'Read the znodes as a user with ADMIN permission, or pass --accept masked-acl to lose those entries.',
+    cause:
+      'Servers replace them with x for a caller without ADMIN permission, so those entries cannot be restored, or copied to a new child.',
+    remedy:
+      'Read the znodes as a user with ADMIN permission, or pass --accept masked-acl to lose those entries. For a new child, pass --acl.',
   },
   'refused.permission': {
     summary: 'An ACL does not allow the change.',
-    cause: 'The caller may not make a write, or may not read content that has to be saved for the undo.',
+    cause:
+      'The caller may not make a write, or may not read content that has to be saved for the undo. Without a login, a protected znode can be filled only by opening it to every client.',
     remedy: 'Log in with the required permission, for example as super: pass --auth-user, --jaas or --tls-cert.',
   },
   'refused.protected-path': {
@@ -59,15 +67,22 @@ export const ZNODE_REFUSALS = errorCatalogue(SHARED, {
     remedy:
       'Restore the whole tree with "zkops backup restore" or "zkops snapshot build". If no application depends on the numbers, pass --accept sequence-counter.',
   },
+  'refused.split-off': {
+    summary: 'The server runs standalone on the data of an ensemble member.',
+    cause: 'Its /zookeeper/config lists several voters, which do not receive its writes.',
+    remedy:
+      'Connect to another member, and run "zkops diagnose". If the server is meant to run alone, pass --accept split-off.',
+  },
   'refused.value-too-large': {
     summary: 'A value does not fit in one request.',
     cause: 'Servers drop the connection when a request exceeds jute.maxbuffer (default: 1048575 bytes).',
     remedy: 'Store less data. If the servers have a higher limit, pass it with --jute-maxbuffer.',
   },
   'refused.wrong-ensemble': {
-    summary: 'The change was not recorded for this ensemble.',
-    cause: 'Neither an address nor a long-lived znode shows that this is the ensemble that was changed.',
-    remedy: 'Connect to the ensemble that was changed. If this is that ensemble, pass --accept wrong-ensemble.',
+    summary: 'The connected ensemble is not the one that the command names.',
+    cause:
+      'The inventory, the backup or the change to undo belongs to other members, or the inventory was first used in another context or engine.',
+    remedy: 'Connect to the intended ensemble. If this is that ensemble, pass --accept wrong-ensemble.',
   },
   'refused.znode-type': {
     summary: 'The server cannot create container or TTL znodes.',

@@ -16,7 +16,8 @@ export const ZNODE_FINDINGS = {
   'znode.not-readable': {
     summary: 'Permission to read some znodes was denied.',
     cause: 'Their ACLs do not grant read permission. Newer releases also hide the stat of such znodes.',
-    evidence: 'The number of such znodes, and the first one. Their data and descendants are not counted.',
+    evidence:
+      'The number of such znodes, and the first one. Their data and descendants are not counted, so the exit code is 3.',
     remedy: `${LOG_IN_TO_READ} In a script on a member, --host-credentials uses the login of zkCli.sh.`,
     source: 'KeeperException.NoAuth; ZOOKEEPER-2590',
   },

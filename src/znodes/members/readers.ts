@@ -72,7 +72,7 @@ async function withMember(
   const pinnedTarget: Target = { ...target, connect: [{ host: member.address.host, port }], chroot: null }
   return withConnection(
     { target: pinnedTarget, findings: [] },
-    { prompt: async () => '', auth, signal, sync: false },
+    { prompt: async () => '', auth, signal, sync: false, onlyReads: true },
     work,
   )
 }

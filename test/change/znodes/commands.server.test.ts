@@ -209,17 +209,13 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
     expect(await java.dump(root)).toEqual(before)
   })
 
-  once('empty input and empty variables warn, and are still applied', async () => {
+  once('an empty variable does not widen an unattended deletion', async () => {
     await createWide(java, root, 2)
-    expect((await cli.text(['set', root, '', '--dry-run'])).stderr).toBe('')
-    const erased = await cli.text(['set', root, '-', '--execute'], { input: '' })
-    expect(erased).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('the input is empty') })
     expect(codes(await cli.json([...removal(root), '--dry-run']))).toEqual([])
-    expect(codes(await cli.json([...removal(root), '--data', '', '--dry-run']))).toEqual(['znode.empty-argument'])
-    expect(await cli.execute(...removal(`${root}/`))).toMatchObject({
-      ...DONE,
-      findings: [{ code: 'znode.empty-argument' }],
-    })
+    expect(codes(await cli.json([...removal(`${root}/`), '--dry-run']))).toEqual(['znode.empty-argument'])
+    expect(await cli.execute(...removal(root), '--data', '')).toMatchObject({ exitCode: 2 })
+    expect(await cli.execute(...removal(`${root}/`))).toMatchObject({ exitCode: 2 })
+    expect(Object.keys(await java.dump(root))).toHaveLength(3)
   })
 
   once('import warns only of values that were written after the export', async () => {
@@ -234,15 +230,16 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
     expect(result).toMatchObject({ ...DONE, counts: { set: 2 }, findings: [{ code: 'znode.newer-value', message }] })
   })
 
-  once('find counts the compressed values that it did not search', async () => {
+  once('find searches compressed values, and counts the damaged ones', async () => {
     const text = 'x^host-1 '.repeat(20)
     await java.create(root, text)
     await java.create(`${root}/gzip`, gzipSync(text))
     await java.create(`${root}/zlib`, deflateSync(text))
-    const stderr = expect.stringContaining('2 compressed values')
+    await java.create(`${root}/cut`, gzipSync(text).subarray(0, 12))
+    const stderr = expect.stringContaining('1 compressed value')
     expect(await cli.text(['find', root, '--data', 'host-1'])).toMatchObject({
       exitCode: 0,
-      stdout: `${root}\n`,
+      stdout: `${root}\n${root}/gzip\n${root}/zlib\n`,
       stderr,
     })
   })

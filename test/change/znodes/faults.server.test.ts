@@ -196,12 +196,12 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     expect(Object.values(await java.dump(root)).map(({ acl }) => acl)).toEqual(Array(4).fill('ip:10.1.2.3:1'))
   })
 
-  test.runIf(zookeeper !== '3.4.14')('restore warns about the tree of another ensemble', async () => {
-    const findingsOf = async (...from: string[]) =>
-      (await cli.json(['restore', '/', '--from', ...from, '--dry-run'])).findings.map(({ code }) => code)
+  test.runIf(zookeeper !== '3.4.14')('restore refuses the tree of another ensemble', async () => {
+    const refusalOf = async (...from: string[]) =>
+      (await cli.json(['restore', '/', '--from', ...from, '--dry-run'])).refused?.code
     const other = join(FIXTURES, '3.9.5/ensemble/server.1')
-    expect(await findingsOf(`${other}/data`, '--log-dir', `${other}/datalog`)).toContain('backup.other-members')
-    expect(await findingsOf(ensemble.status.servers[0]!.config)).not.toContain('backup.other-members')
+    expect(await refusalOf(`${other}/data`, '--log-dir', `${other}/datalog`)).toBe('refused.wrong-ensemble')
+    expect(await refusalOf(ensemble.status.servers[0]!.config)).not.toBe('refused.wrong-ensemble')
   })
 
   test('undo refuses a change that was made on another ensemble', async () => {

@@ -139,6 +139,9 @@ describeInFull('two contexts and an inventory', () => {
     await type(`zkops znode undo ${id} -c 'kubectl://zk-2?context=a' --execute`)
 
     await type("sed -i 's/ --context a -n a//' zkops.yaml && kubectl config use-context a")
+    await type('zkops znode ls / && kubectl config use-context b')
+    const refusal = await type('zkops znode create /first a --execute', 5)
+    await type(`${/(?<=To return there, run ")[^"]*/.exec(refusal)![0]} && zkops znode create /first a --execute`)
     const untouched = await site.stateOf('b')
     await site.killAfter('delete pod', 'zkops roll restart --member 1 --execute')
     await type('zkops roll abort', 5)

@@ -210,6 +210,7 @@ describeInFull('the client settings of zkCli.sh', { timeout: 900_000 }, () => {
       await member.type('sudo zkops status --host-credentials', 4)
     } else {
       expect(await member.type(atTerminal('sudo zkops ls /'))).toMatch(/Continuing without the login.*private/s)
+      expect(await member.type(atTerminal('sudo zkops create /new --execute'), 5)).toContain('--no-host-credentials')
     }
 
     // A restart is what applies a changed password.

@@ -47,8 +47,9 @@ const znode = (...args: string[]): Promise<CliResult> =>
   zkopsInProcess(['znode', ...args, '--connect', ensemble.connect])
 const json = async (...args: string[]) => {
   const { exitCode, stdout, stderr } = await znode(...args, '--json')
-  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' })
   const result = JSON.parse(stdout)
+  const isPartial = result.findings?.some(({ code }: { code: string }) => code === 'znode.not-readable')
+  expect({ exitCode, stderr }).toEqual({ exitCode: isPartial ? 3 : 0, stderr: '' })
   await expectValid(`znode-${args[0]}`, result)
   return result
 }

@@ -97,7 +97,7 @@ export async function createStage(ensemble: TestEnsemble): Promise<Stage> {
       await PLACES[name](dataDir, root)
     },
     async run(command) {
-      const script = `exec 2>&1; ${toTest(command, aliases).replace(/--splay \S+/, '--splay 1s')}`
+      const script = `exec 2>&1; ${acceptingExampleFiles(toTest(command, aliases)).replace(/--splay \S+/, '--splay 1s')}`
       const limit = ENDLESS.test(command) ? ['timeout', '3'] : []
       const [program, ...args] = [...limit, 'bash', '-c', script]
       const result = await run(program, args, { cwd: root, env })
@@ -166,6 +166,10 @@ function applicationData(name: string): Place {
 function copy(from: string, to: string): void {
   cpSync(from, to, { recursive: true })
 }
+
+/** A page restores the files of its own ensemble, but the example files were recorded on another server. */
+const acceptingExampleFiles = (command: string): string =>
+  command.replace(/^zkops znode restore \S+/, '$& --accept wrong-ensemble')
 
 function toTest(text: string, aliases: readonly Alias[]): string {
   return aliases.reduce((result, [inPage, inTest]) => result.replaceAll(inPage, inTest), text)

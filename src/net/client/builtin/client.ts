@@ -84,6 +84,10 @@ export class Client {
     this.#attach(handshake)
   }
 
+  get server(): string | undefined {
+    return this.#connection?.where
+  }
+
   get connected(): boolean {
     return this.#connection !== undefined
   }

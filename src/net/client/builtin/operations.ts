@@ -56,6 +56,7 @@ function operationsOf(client: Client): Session {
     },
     lost: client.lost,
     lastZxid: () => client.lastZxid,
+    server: () => client.server,
     isConnected: () => client.connected,
     async create(path, data, mode = 'persistent', options = {}) {
       if (!isValidCreate(path, mode, options.ttlMs)) throw serverError(BAD_ARGUMENTS, 'create', path)

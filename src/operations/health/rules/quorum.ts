@@ -14,6 +14,7 @@ import {
 } from '../../../ensemble/outage.ts'
 import { memberKey, neededText } from '../../../ensemble/overview.ts'
 import type { Remedy } from '../../../ensemble/remedies.ts'
+import { splitOffText } from '../../../ensemble/split-off.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
 import { SET_ASIDE } from '../../../support/advice.ts'
@@ -226,15 +227,20 @@ export const QUORUM_RULES: readonly Rule[] = [
     code: 'health.standalone',
     summary: 'A member of an ensemble is running in standalone mode.',
     cause: 'The server was started with no other members configured, so it writes to a separate data set.',
-    evidence: 'The server mode and the expected number of members.',
+    evidence:
+      'The server mode, and the expected number of members or the voters in its /zookeeper/config. After a deliberate shrink, skip this rule, or clear that list with a backup and "zkops backup restore".',
     remedy: ({ askDiagnose }) => `${SET_ASIDE} ${askDiagnose}`,
     source: 'ZooKeeperServerMain is started when there is at most one server.N entry',
     needs: knownRoles,
     expectedInMaintenance: false,
-    *check(member, { expected, members, membership, before }) {
+    *check(member, { expected, members, membership, before, formerVoters = [] }) {
       const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
       const wasEnsemble = (before?.voters ?? 0) > 1
       if (stateOf(member) !== 'standalone') return
+      if (formerVoters.length > 0 && !expectsEnsemble) {
+        const message = splitOffText('the server', formerVoters)
+        return yield { severity: 'error', message, evidence: { expected: formerVoters.length } }
+      }
       if (!expectsEnsemble && !wasEnsemble) return
       const expectedCount = Math.max(expected.servers?.length ?? 0, members.length, before?.voters ?? 0)
       yield {

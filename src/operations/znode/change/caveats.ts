@@ -1,5 +1,6 @@
 /* The refusals, findings and notes that follow from what a planner has observed. */
 
+import { hiddenAclRefusal } from '../../../change/znodes/default-acl.ts'
 import { denialRefusal, loginAdvice } from '../../../change/znodes/denial.ts'
 import { tallyWarning, znodeFinding } from '../../../change/znodes/findings.ts'
 import type { Conflict } from '../../../change/znodes/model.ts'
@@ -38,8 +39,13 @@ export function observedDenial({ observed: { unreadable, denied }, access }: Pla
 
 /** The first other reason to refuse the plan. Those that --accept cannot override come first. */
 export function observedRefusal({ observed, accept, packetBytes, connection }: PlanContext): Refusal | undefined {
-  const { tooLarge, masked, unsupported, missingAboveChroot: chrootParent } = observed
+  const { tooLarge, masked, unsupported, hiddenAcl, opened, missingAboveChroot: chrootParent } = observed
   if (chrootParent !== undefined) return chrootRefusal(connection.target, chrootParent)
+  if (hiddenAcl !== undefined) return hiddenAclRefusal(hiddenAcl.path, hiddenAcl.ancestor)
+  if (opened.count > 0) {
+    const why = `without a login, ${tallyText(opened)} would be open to every client until the last step sets the ACL. Log in as any user: pass --auth-user, --jaas or --tls-cert`
+    return refusal('permission', why)
+  }
   if (tooLarge.count > 0 && !accept.includes('value-too-large')) {
     const why = `the request for ${tallyText(tooLarge)} would exceed ${packetBytes} bytes. If the servers have a higher jute.maxbuffer, pass --jute-maxbuffer`
     return refusal('value-too-large', why)
@@ -92,17 +98,19 @@ export function observedNotes(planning: PlanContext): Notes {
   return notes
 }
 
-function creationNotes({ observed, access, kind }: PlanContext): string[] {
-  const { provisional, parents, unsupported } = observed
+export const inheritedNote = (znodes: string): string => `The ACL of a protected ancestor is copied to ${znodes}.`
+
+function creationNotes({ observed, kind }: PlanContext): string[] {
+  const { provisional, parents, inherited, unsupported } = observed
   const notes: string[] = []
   if (parents.count > 0) {
-    const parentContent = kind === 'znode restore' ? '' : ', with empty data and an open ACL'
+    const parentContent = kind === 'znode restore' ? '' : ', with empty data'
     notes.push(`This also creates ${tallyText(parents, 'missing parent')}${parentContent}.`)
   }
+  if (inherited.count > 0) notes.push(inheritedNote(tallyText(inherited, 'new znode')))
   if (provisional.count > 0) {
-    const entry = access.ownEntry.scheme === 'world' ? 'world:anyone:cdrwa' : 'the caller'
     notes.push(
-      `Until the last step, the ACL of ${tallyText(provisional)} has an additional entry for ${entry}, so that its content can be written.`,
+      `Until the last step, the ACL of ${tallyText(provisional)} has an additional entry for the caller, so that its content can be written.`,
     )
   }
   if (unsupported.count > 0) {

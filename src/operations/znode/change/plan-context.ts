@@ -40,6 +40,7 @@ export interface Request {
   readonly key: unknown
   readonly undoes?: string
   readonly parents?: PlannerOptions['parents']
+  readonly namedAcl?: PlannerOptions['namedAcl']
   /** The maximum number of deletes across all runs. */
   readonly limit?: number | undefined
 }
@@ -67,7 +68,7 @@ export async function openPlanContext(
   request: Request,
   options: ChangeOptions,
 ): Promise<PlanContext> {
-  const { kind, path, key, undoes = null, parents, limit } = request
+  const { kind, path, key, undoes = null, parents, namedAcl, limit } = request
   const real = connection.real(path)
   const identity = await identityOf(connection, real)
   const data = {
@@ -84,7 +85,8 @@ export async function openPlanContext(
   const earlier = await earlierRuns(resumed, access, connection.signal)
   const edits = createEditList(!options.accept.includes('sequence-counter'))
   const maxDeletes = limit === undefined ? undefined : limit - earlier.deletes
-  const planner = createPlanner(connection, access, edits, { parents, maxDeletes, packetBytes: options.packetBytes })
+  const { packetBytes } = options
+  const planner = createPlanner(connection, access, edits, { parents, namedAcl, maxDeletes, packetBytes })
 
   let examined = 0
   const tick = (): void => {

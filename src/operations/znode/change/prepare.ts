@@ -41,6 +41,7 @@ import {
 } from './counters.ts'
 import type { PlanContext } from './plan-context.ts'
 import { quotaFindings } from './quotas.ts'
+import { keepAcceptedTarget, targetRefusal } from './target-refusal.ts'
 import type { ValueDiff } from './value-diff.ts'
 import { uncheckedVersions, versionFindings, versionNotes, versionRefusal } from './versions.ts'
 
@@ -79,7 +80,7 @@ export interface PreparedZnodes {
 }
 
 /** What an individual command adds to the plan that all znode changes share. */
-export interface Extras extends Pick<ZnodeWork, 'begin' | 'isHarmless' | 'secondPass'> {
+export interface Extras extends Pick<ZnodeWork, 'onWritten' | 'isHarmless' | 'secondPass'> {
   readonly refused?: Refusal | undefined
   readonly base?: PlanBase
   readonly notes?: Notes
@@ -101,7 +102,7 @@ const OPERATION_BY_PHASE: Readonly<Record<Phase, Operation>> = {
  * Finishes the planning, and collects the steps, findings and first refusal. No znode is written until `apply` runs.
  */
 export async function prepare(planning: PlanContext, extras: Extras = {}): Promise<PreparedZnodes> {
-  const { connection, edits, planner, progress } = planning
+  const { connection, edits, planner, progress, accept } = planning
   await planner.finish()
   progress.finish()
 
@@ -109,13 +110,14 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
   const steps = planSteps(planning, extras.detail)
   const plan = buildPlan(planning, steps, extras)
   const findings = await collectFindings(planning, extras)
-  const refused = firstRefusal(planning, steps.length, extras)
+  const refused = (await targetRefusal(connection, accept)) ?? firstRefusal(planning, steps.length, extras)
 
   // `conflicts` can grow while the plan is applied, so its present count is saved.
   const plannedConflictCount = conflicts.count
   let id: string | null = null
 
   async function apply(): ReturnType<Change['apply']> {
+    await keepAcceptedTarget(connection, accept)
     const rate = rateLimiter(planning.rate, connection.signal)
     const work = { ...extras, ...planning, versions: planner.versions, plan, rate, conflicts }
     const applied = await applyEdits(work).finally(edits.close)

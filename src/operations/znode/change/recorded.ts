@@ -114,7 +114,7 @@ export interface ListedChange {
   /** @description Whether the change was made on the selected ensemble, and inside its chroot. */
   readonly selected: boolean
   readonly startedAt: IsoTime
-  /** @description aborted: an undo was started before the change had finished. */
+  /** @description aborted: an undo began to write before the change had finished. */
   readonly state: 'done' | 'unfinished' | 'aborted' | 'undone'
   readonly undoFile: string
 }

@@ -40,12 +40,25 @@ export async function readValue(source: ValueSource, signal: AbortSignal): Promi
   }
 
   if (source.null) return null
-  if (file !== undefined || argument === '-') return readBoundedInput(file ?? '-', LIMITS.znodeValue, signal)
+  if (file !== undefined || argument === '-') return readInput(file ?? '-', signal)
   // Node replaces the bytes of an argument that are not UTF-8 with U+FFFD, so such a value is already corrupt.
   if (text?.includes('\ufffd')) {
     throw new ZkopsError('usage', 'invalid DATA: expected UTF-8 text', { hint: 'Pass binary data with --file.' })
   }
   return text === undefined ? undefined : Buffer.from(text)
+}
+
+async function readInput(file: string, signal: AbortSignal): Promise<Uint8Array> {
+  const data = await readBoundedInput(file, LIMITS.znodeValue, signal)
+  if (data.length === 0) throw emptyValueError(file === '-' ? 'standard input' : file)
+  return data
+}
+
+/** A command that failed leaves its pipe or file empty, so only an argument can ask for an empty value. */
+export function emptyValueError(source: string): ZkopsError {
+  return new ZkopsError('usage', `missing value: ${source} is empty`, {
+    hint: "Pass a value. To store an empty one, pass '' as the value to set, put or create.",
+  })
 }
 
 /** Returns the value as the editor has saved it. Throws `usage` for binary data, and `refused` if the editor fails. */

@@ -3,13 +3,16 @@
  * null is a local path. At most one of the two is local.
  */
 
+import { stat } from 'node:fs/promises'
 import { type Connection, withConnection } from '../../../change/znodes/connection.ts'
+import { readStats } from '../../../change/znodes/read.ts'
 import type { LazyTarget } from '../../../ensemble/inventory/target.ts'
 import type { LiveContext } from '../../../ensemble/session.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { isWithin } from '../../../support/znode-path.ts'
 import type { PreparedZnodes } from '../change/prepare.ts'
 import { NO_ZNODE_CHANGES } from '../change/prepare.ts'
+import { emptyValueError } from '../change/value-input.ts'
 import { planSubtree, type SubtreeOptions, type SubtreeSource } from '../subtree.ts'
 import { refuseAmbiguousTarget, type TypedPaths } from './ambiguous-target.ts'
 import { type DownloadOptions, planDownload } from './download.ts'
@@ -47,7 +50,18 @@ function withDownload<T>(options: CopyOptions, work: Work<T>): Promise<T> {
 
 function withUpload<T>(options: CopyOptions, work: Work<T>): Promise<T> {
   const files = fileSource(options.source.path, options.packetBytes)
-  return withTargetConnection(options, async (to) => work(await planWrites(to, files, options)))
+  return withTargetConnection(options, async (to) => {
+    await refuseErasure(to, options)
+    return work(await planWrites(to, files, options))
+  })
+}
+
+/** Like "znode set", a copy does not replace a value with the empty file that a failed command has left. */
+async function refuseErasure(to: Connection, { source, target, onConflict }: CopyOptions): Promise<void> {
+  const file = await stat(source.path).catch(() => undefined)
+  if (onConflict !== 'overwrite' || !file?.isFile() || file.size > 0) return
+  const [live] = await readStats(to, [target.path])
+  if (live!.stat?.dataLength) throw emptyValueError(source.path)
 }
 
 function withCopyWithinEnsemble<T>(options: CopyOptions, work: Work<T>): Promise<T> {

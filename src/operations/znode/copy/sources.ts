@@ -61,6 +61,7 @@ export function znodeSource(
     key: source,
     root,
     records: completeRecords(connection, root, rate),
+    yieldsAcls: true,
     extras: () => ({
       base: { source },
       findings: connection.isStale() ? [readOnlyFinding()] : [],
@@ -96,5 +97,5 @@ export function fileSource(root: string, packetBytes: number): SubtreeSource {
     const why = `the size of ${tallyText(oversized, 'file')} exceeds ${packetBytes} bytes. If the servers have a higher jute.maxbuffer, pass --jute-maxbuffer`
     return { base: { source }, refused: refusal('value-too-large', why) }
   }
-  return { kind: KIND, key: source, root: '/', records: records(), lacksAcls: true, extras }
+  return { kind: KIND, key: source, root: '/', records: records(), extras }
 }
