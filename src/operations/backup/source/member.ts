@@ -4,6 +4,7 @@ import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { locateDirectories } from '../../../hosts/survey/locate-directories.ts'
 import { type MemberLocation, openLocated } from '../../../input/member/open.ts'
+import { containerOf } from '../../../net/platform/container.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { listDirectories, pathOf } from './local.ts'
@@ -21,7 +22,8 @@ export async function memberSource(server: InventoryServer, signal: AbortSignal)
   const copies: MemberLocation[] = []
   return {
     label: `${server.host}:${located.dataDir}`,
-    host: server.host,
+    // The host's own name is the same on every route to it. A container gets a new one when it is replaced.
+    host: containerOf(server) === undefined ? located.survey.hostname || undefined : undefined,
     async list() {
       copies.push(...(await openLocated([located], { ...options, reuse: copies.at(-1)?.remote }).catch(asStopped)))
       const { layout } = copies.at(-1)!
