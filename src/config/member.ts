@@ -1,6 +1,6 @@
 /* The model of a member, built from its files: settings with their source lines, JVM flags, and the membership. */
 
-import { isSecretName } from '../support/secrets.ts'
+import { isSecretName, SECRET_WORD } from '../support/secrets.ts'
 import type { Ensemble, ServerLine } from './ensemble.ts'
 import type { PropertiesFile } from './java/properties.ts'
 import { integerProperty, javaTrim } from './java/values.ts'
@@ -114,7 +114,10 @@ export function serverEntryOf(member: Member): ServerLine | undefined {
   return member.ensemble.servers.get(memberId(member) ?? UNSET_SERVER_ID)
 }
 
+/** An assignment inside a value, as in a line of java.env that was pasted into zoo.cfg. */
+const EMBEDDED_SECRET = new RegExp(`${SECRET_WORD}=`, 'i')
+
 /** Returns a value for display, with secrets hidden. */
 export function displaySettingValue(key: string, value: string): string {
-  return isSecretName(key) ? '(hidden)' : value
+  return isSecretName(key) || EMBEDDED_SECRET.test(value) ? '(hidden)' : value
 }

@@ -1,7 +1,7 @@
 /* Finds and reads the configuration of a member. */
 
 import { readdirSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { attempt, ZkopsError } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import { isKnownKey } from '../keys/table.ts'
@@ -12,6 +12,12 @@ import { type LoadedMember, loadMember } from './load.ts'
 const MAX_DEPTH = 3
 /** In order of preference. Kafka and NiFi use the second name, and Pulsar the third. */
 const CONFIG_NAMES = ['zoo.cfg', 'zookeeper.properties', 'zookeeper.conf']
+
+/** The files beside zoo.cfg from which launchers take the JVM flags. */
+const ENVIRONMENT_NAMES = ['java.env', 'zookeeper-env.sh', 'environment']
+
+/** Keys that other formats have too, such as a Compose file. */
+const COMMON_WORDS = ['version']
 
 /** A configuration file and its display name. */
 export interface ConfigLocation {
@@ -36,6 +42,12 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
   if (configFiles.length === 1) return [{ file: join(inputPath, configFiles[0]!), name: '' }]
   configFiles.sort(new Intl.Collator('en', { numeric: true }).compare)
   return configFiles.map((name) => ({ file: join(inputPath, name), name }))
+}
+
+/** An environment file is read together with the configuration beside it, so it stands for that file. */
+export function configFor(file: string): string {
+  if (!ENVIRONMENT_NAMES.includes(basename(file)) || statOf(file)?.isFile() !== true) return file
+  return CONFIG_NAMES.map((name) => join(dirname(file), name)).find((config) => statOf(config) !== undefined) ?? file
 }
 
 function* walkConfigFiles(root: string, directory: string, remainingDepth: number): Generator<string> {
@@ -98,10 +110,19 @@ export function requireReadable(loaded: LoadedMember): LoadedMember {
 
 /** Any text parses as properties, so a file without a known key is taken for a wrong argument. Throws `input.unrecognized`. */
 export function requireSettings(...members: readonly [Member, ...Member[]]): void {
-  if (members.some(({ settings }) => [...settings.keys()].some(isKnownKey))) return
+  if (members.some(hasKnownSetting)) return
   const [{ file }] = members
   throw new ZkopsError('input.unrecognized', `${file} is not a ZooKeeper configuration: it has no known setting`, {
     file,
     hint: 'Pass a zoo.cfg, or a directory that contains one.',
   })
+}
+
+function hasKnownSetting({ settings }: Member): boolean {
+  return [...settings.keys()].some((key) => isKnownKey(key) && !COMMON_WORDS.includes(key))
+}
+
+/** A server would read a file with the name of a configuration, whatever it contains. Throws `input.unrecognized`. */
+export function rejectOtherFormat(member: Member): void {
+  if (member.settings.size > 0 && !CONFIG_NAMES.includes(basename(member.file))) requireSettings(member)
 }

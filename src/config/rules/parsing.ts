@@ -1,6 +1,7 @@
 /* Lint rules about lines that the parser rejects, ignores or overrides. */
 
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
+import { isPublicSetting } from '../disclosure.ts'
 import { integerProperty } from '../java/values.ts'
 import { isFlagKnown } from '../jvm-env.ts'
 import { displaySettingValue, type Setting, settingOf, settingsOf } from '../member.ts'
@@ -16,9 +17,16 @@ function* duplicateKeys(settings: readonly Setting[]): Generator<MemberIssue> {
     lastByKey.set(setting.key, setting)
     if (previous === undefined || previous.value === setting.value) continue
 
-    const values = [previous, setting].map(({ key, value }) => displaySettingValue(key, value))
-    const message = `${setting.key} is set to ${values[0]} on line ${previous.line} and to ${values[1]} on line ${setting.line}; the last value applies`
-    yield { setting, message, evidence: { lines: [previous.line, setting.line], values } }
+    const { key } = setting
+    const lines = [previous.line, setting.line]
+    if (!isPublicSetting(key)) {
+      const message = `${key} has different values on lines ${lines.join(' and ')}; the last value applies`
+      yield { setting, message, evidence: { lines } }
+      continue
+    }
+    const values = [previous.value, setting.value]
+    const message = `${key} is set to ${values[0]} on line ${lines[0]} and to ${values[1]} on line ${lines[1]}; the last value applies`
+    yield { setting, message, evidence: { lines, values } }
   }
 }
 

@@ -52,6 +52,7 @@ export const STORAGE_RULES: readonly Rule[] = [
       yield {
         setting: logDir,
         level: sharedDiskLevel(logFacts),
+        remedy: 'Put dataLogDir on a dedicated SSD; a partition of a shared device is not enough.',
         message: `${logDir.value} and ${dataDir.value} are on the same ${dataFacts.device === logFacts.device ? 'file system' : 'disk'}`,
         evidence: { device: logFacts.device, disks: logFacts.disks, rotational: logFacts.rotational },
       }

@@ -2,6 +2,7 @@
 
 import { asDynamicFile, isDynamicFile } from '../../config/files/dynamic-file.ts'
 import { type LoadedMember, loadMember, readPipe } from '../../config/files/load.ts'
+import { rejectOtherFormat } from '../../config/files/read-member.ts'
 import { loadPassedConfig } from '../../datadir/installation/passed-config.ts'
 import { announcePath } from '../../datadir/installation/passed-files.ts'
 import type { MemberSelection } from '../../input/open.ts'
@@ -51,7 +52,9 @@ async function readLocal(
   for (const file of files) {
     signal.throwIfAborted()
     const contents = await readPipe(file, signal)
-    configs.push(checkFiles ? loadForThisHost(file, contents) : loadPassedConfig(file, { contents }))
+    const loaded = checkFiles ? loadForThisHost(file, contents) : loadPassedConfig(file, { contents })
+    rejectOtherFormat(loaded.member)
+    configs.push(loaded)
   }
   return configs
 }

@@ -7,6 +7,7 @@ import type { Member } from '../../config/member.ts'
 import { patchFindings } from '../../config/newer-release.ts'
 import type { Release } from '../../config/release.ts'
 import { absentSecurity } from '../../config/rules/absent-security.ts'
+import { withDirectoryMove } from '../../config/rules/directory-remedy.ts'
 import { RULES } from '../../config/rules/index.ts'
 import { type Facts, type Issue, lintFinding, NO_FACTS, type Rule, zonesOf } from '../../config/rules/rule.ts'
 import type { Verdict } from '../../config/verdict/verdict.ts'
@@ -95,17 +96,15 @@ function withDefaultRemedy(finding: Finding): Finding {
   return { remedy: (OTHER_FINDINGS as FindingCatalogue)[finding.code]?.remedy, ...finding } as Finding
 }
 
-function findingOf(
-  rule: Rule,
-  { member, message, setting, file, key, evidence, remedy, level = rule.level }: Issue,
-): Finding {
+function findingOf(rule: Rule, issue: Issue): Finding {
+  const { member, message, setting, file, key, evidence, remedy = rule.explanation.remedy, level = rule.level } = issue
   const id = member.myid.state === 'id' ? String(member.myid.id) : undefined
   return lintFinding(rule.code, level, message, {
     file: setting?.file ?? file ?? member.file,
     key: setting?.key ?? key,
     member: id,
     evidence: { rule: rule.id, ...(setting === undefined ? {} : { line: setting.line }), ...evidence },
-    remedy: remedy ?? rule.explanation.remedy,
+    remedy: withDirectoryMove(remedy, rule.code, issue),
   })
 }
 

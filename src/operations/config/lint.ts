@@ -9,9 +9,10 @@
  *    and the settings of running members.
  */
 
+import { resolve } from 'node:path'
 import type { LoadedMember } from '../../config/files/load.ts'
 import { resolveForServer } from '../../config/files/names.ts'
-import { configsAt } from '../../config/files/read-member.ts'
+import { configFor, configsAt } from '../../config/files/read-member.ts'
 import type { Member } from '../../config/member.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { RELEASE_LINES, type Release, releaseFor, releaseOf } from '../../config/release.ts'
@@ -56,10 +57,11 @@ export interface LintResult {
   readonly ignored: readonly Finding[]
 }
 
-/** Throws `usage` for an unknown release or code, and `input.too-long`. All other problems are part of the result. */
+/** Throws `usage` for an unknown release or code, `input.too-long` and `input.unrecognized`. All other problems are part of the result. */
 export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   const requestedRelease = assumeRelease(options.zookeeper)
-  const paths = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
+  const namedFiles = options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => configFor(file)))
+  const paths = distinctBy(namedFiles, (file) => resolve(file))
   const ignore = ignoredCodes(options.ignore ?? [])
 
   const files = await loadFiles(paths, options)

@@ -364,3 +364,57 @@ test.each([
   const { stdout } = await zkops(['config', 'convert', root, '--dry-run', ...flags])
   expect(stdout.match(/(?<=^warning )[\w.-]+/gm) ?? []).toEqual(expected)
 })
+
+describe('a remedy that changes a data directory', () => {
+  test.each([
+    ['comment-in-value', 'dataLogDir=/ssd/txlog # fast disk', 'its files in "/ssd/txlog # fast disk"'],
+    ['comment-in-value', 'dataDir=/zk/data # big disk', 'its files in "/zk/data # big disk"'],
+    ['relative-directory', 'dataLogDir="/ssd/txlog"', String.raw`its files in "\"/ssd/txlog\""`],
+    ['duplicate-key', 'dataDir=/zk/other', 'its files in "/zk/other"'],
+    ['unknown-key', 'datalogdir=/ssd/txlog', 'its transaction logs in "/zk/data"'],
+    ['ineffective-key', 'zookeeper.dataLogDir=/ssd/txlog', 'its transaction logs in "/zk/data"'],
+  ])('begins with the move: %s for %s', async (code, line, place) => {
+    write('zoo.cfg', [...SOUND, line].join('\n'))
+    const { remedy } = (await lint()).findings.find((finding) => finding.code === `config.${code}`)!
+    expect(remedy).toMatch(/^A server that has run keeps .* stop the server and move /)
+    expect(remedy).toContain(place)
+  })
+
+  test('is the only one that mentions a move', async () => {
+    write('zoo.cfg', [...SOUND, 'maxCnxns=100 # many'].join('\n'))
+    const { remedy } = (await lint()).findings.find(({ code }) => code === 'config.comment-in-value')!
+    expect(remedy).toBe('Put the comment on a line of its own.')
+  })
+})
+
+describe('a file that is not a zoo.cfg', () => {
+  const PASSWORD = 'Kst0re-88'
+  const JAVA_ENV = `export ZK_SERVER_HEAP=1024\nexport SERVER_JVMFLAGS="-Dzookeeper.ssl.keyStore.password=${PASSWORD}"\n`
+
+  test('java.env is linted once, with the zoo.cfg beside it', async () => {
+    const [zooCfg, javaEnv] = [write('zoo.cfg', SOUND.join('\n')), write('java.env', JAVA_ENV)]
+    const expected = await lint({ paths: [zooCfg] })
+    expect(await lint({ paths: [javaEnv] })).toEqual(expected)
+    expect(await lint({ paths: [`${root}/./zoo.cfg`, javaEnv] })).toMatchObject({ files: [expect.any(String)] })
+    expect(JSON.stringify(expected)).not.toContain(PASSWORD)
+  })
+
+  test.each([
+    ['java.env', JAVA_ENV],
+    ['zookeeper.service', `[Service]\nEnvironment=A=1\nEnvironment=STORE=${PASSWORD}\nExecStart=/bin/zk\n`],
+    ['compose.yaml', `version: '3'\nservices:\n  zk:\n    environment:\n      - A=1\n      - B=${PASSWORD}\n`],
+  ])('%s is refused without its values', async (name, text) => {
+    const file = write(name, text)
+    await expect(lint({ paths: [file] })).rejects.toMatchObject({
+      code: 'input.unrecognized',
+      message: `${file} is not a ZooKeeper configuration: it has no known setting`,
+    })
+  })
+
+  test('its lines show no value if they were pasted into a zoo.cfg', async () => {
+    write('zoo.cfg', `${SOUND.join('\n')}\n${JAVA_ENV}- A=1\n- B=${PASSWORD}\n`)
+    const result = await lint()
+    expect(codes(result)).toContain('duplicate-key')
+    expect(JSON.stringify(result)).not.toContain(PASSWORD)
+  })
+})
