@@ -155,6 +155,11 @@ if [ -z "$config" ] && [ -n "$diagnosis$port$given_data" ]; then config=$(candid
 # A stopped container has named its configuration, which counts even if the data and myid are gone.
 [ "$port" != any ] || config=${config:-$container_config}
 config=$(absolute "$config" "$PWD")
+# zkServer.sh passes its default configuration as BIN/../conf/zoo.cfg. If BIN is a link, the short path is another file.
+case $config in */bin/../*)
+  short=${config%%/bin/../*}/${config#*/bin/../}
+  if same "$short" "$config"; then config=$short; fi ;;
+esac
 section source "$source"
 [ -n "$servers" ] || section no-server
 data=$(setting dataDir "$config")

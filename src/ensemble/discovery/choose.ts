@@ -8,7 +8,14 @@ import { clientPortsOf, withClientPort } from './client-port.ts'
 import { formOneEnsemble } from './confirm-peer.ts'
 import type { Sighted } from './member-id.ts'
 import { neighboursOf } from './neighbours.ts'
-import { distinctServers, type FoundServer, type HostReport, isSandbox, outsideContainers } from './report.ts'
+import {
+  distinctServers,
+  type FoundServer,
+  type HostReport,
+  isSandbox,
+  outsideContainers,
+  withoutBinDetour,
+} from './report.ts'
 
 /** A server whose directories have the wrong owner still counts if a service has its zoo.cfg. */
 function isLookalike({ cannotWriteData, realConfig }: FoundServer, { servers }: HostReport): boolean {
@@ -96,7 +103,7 @@ function shouldRun({ config, data, unread }: FoundServer, { downUnits }: HostRep
 
 /** The same file may have been found several times, also through links. Its first entry stands for all. */
 function candidatesWithConfig(servers: readonly FoundServer[], config: string): readonly FoundServer[] {
-  const realPath = servers.find((server) => server.config === config)?.realConfig
+  const realPath = servers.find((server) => server.config === withoutBinDetour(config))?.realConfig
   const firstEntry = servers.find(({ realConfig }) => realConfig === realPath)
   return firstEntry === undefined ? [] : [firstEntry]
 }

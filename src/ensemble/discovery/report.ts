@@ -176,7 +176,7 @@ function unreadFile(config: FileReading, dynamic: FileReading | undefined): File
 }
 
 /** zkServer.sh passes its default configuration as BIN/../conf/zoo.cfg. */
-const withoutBinDetour = (path: string): string => path.replace(/\/bin\/\.\.(?=\/conf\/)/, '')
+export const withoutBinDetour = (path: string): string => path.replace(/\/bin\/\.\.(?=\/conf\/)/, '')
 
 function fileOf(sections: readonly ReportSection[], kind: string): FileReading | undefined {
   const section = sectionOf(sections, kind)

@@ -56,6 +56,16 @@ describeInFull('an ensemble with a forking unit and no inventory', () => {
     expect(await installation()).toBe(before)
   })
 
+  test('gets health jobs that work from a saved inventory', LIMIT, async () => {
+    await shell.type(`mkdir saved && cd saved && zkops init ${ADDRESS} --execute`)
+    const jobs = await shell.type(`cd saved && zkops config generate --with cron --jobs health --output out --execute &&
+      cat zkops.yaml out/1/zkops-*`)
+    expect(jobs).not.toContain('bin/..')
+    // The jobs of 0.8.0 have the path as zkServer.sh spells it.
+    const address = 'local:///opt/zookeeper/bin/../conf/zoo.cfg'
+    expect(await ensemble.host(1).must(`zkops status --connect ${address} || :`)).toContain('voters synced')
+  })
+
   test('gets an archiver on the host of a member', LIMIT, async () => {
     const host = ensemble.host(2)
     const { type } = operatorShell(host)

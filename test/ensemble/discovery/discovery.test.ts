@@ -428,3 +428,8 @@ test('any sections parse, to one server for each that begins', () => {
   })
   fc.assert(property, { seed: 94, numRuns: 300 })
 })
+
+test.each(['/opt/zk/conf/zoo.cfg', '/opt/zk/bin/../conf/zoo.cfg'])('%s names the server of zkServer.sh', (config) => {
+  const report = host(server({ config: '/opt/zk/bin/../conf/zoo.cfg' }))
+  expect(chooseServer(report, { ...LOCAL, config }).server?.config).toBe('/opt/zk/conf/zoo.cfg')
+})

@@ -272,3 +272,11 @@ test('a long configuration is read to its end, or counts as unreadable', { timeo
   expect(await read(2)).toEqual(['read', true])
   expect(await read(16)).toEqual(['failed', false])
 })
+
+test('spells the configuration without the bin/.. of zkServer.sh', async () => {
+  const { config, conf, data } = install()
+  mkdirSync(join(conf, '../bin'))
+  const pid = await start(`${join(conf, '../bin')}/../o'conf/zoo.cfg`)
+  const found = await survey({ exec: 'sh -c' }, { dataDir: `${data}/version-2` })
+  expect([found.process?.pid, found.files.config?.path]).toEqual([pid, config])
+})
