@@ -1,5 +1,6 @@
-/* A server does not move its files, so a remedy that changes dataDir or dataLogDir has to begin with the move. */
+/* A server does not move its files, so a remedy that changes dataDir or dataLogDir has to include the move. */
 
+import { whileStopped } from '../../support/advice.ts'
 import type { Member } from '../member.ts'
 import type { Issue, Rule } from './rule.ts'
 
@@ -20,8 +21,7 @@ export function withDirectoryMove(remedy: string, code: Rule['code'], issue: Iss
   if (key === undefined || NEEDS_NO_MOVE.includes(code)) return remedy
   // Logs that are still in dataDir are moved by a repair, which the remedy names.
   if (code === 'config.log-device' && !hasOwnLogDirectory(issue.member)) return remedy
-  const move = moveText(key, issue.member)
-  return move === undefined ? remedy : `${move} ${remedy}`
+  return withMove(remedy, key, issue.member)
 }
 
 function isDirectoryKey(key: unknown): key is DirectoryKey {
@@ -32,11 +32,12 @@ function hasOwnLogDirectory({ settings }: Member): boolean {
   return settings.has('dataLogDir') && settings.get('dataLogDir')!.value !== settings.get('dataDir')?.value
 }
 
-/** Undefined without a dataDir, because no server can have run. */
-function moveText(key: DirectoryKey, { settings }: Member): string | undefined {
+function withMove(remedy: string, key: DirectoryKey, { settings }: Member): string {
   const ownDirectory = settings.get(key)?.value
   const directory = ownDirectory ?? settings.get('dataDir')?.value
-  if (directory === undefined) return undefined
-  const [what, files] = ownDirectory === undefined ? ['transaction logs', 'version-2/log.*'] : ['files', 'them']
-  return `A server that has run keeps its ${what} in ${JSON.stringify(directory)}, and would start without them. Before ${key} changes, stop the server and move ${files} to the new directory.`
+  // Without a dataDir, no server can have run.
+  if (directory === undefined) return remedy
+  const [what, files] = ownDirectory === undefined ? ['transaction logs', 'version-2/log.*'] : ['files', 'the files']
+  const danger = `A server that has run keeps its ${what} in ${JSON.stringify(directory)}, and loses them if ${key} changes without a move.`
+  return `${danger} ${remedy} ${whileStopped(`move ${files} to the new directory`)}`
 }

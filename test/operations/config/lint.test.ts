@@ -373,10 +373,10 @@ describe('a remedy that changes a data directory', () => {
     ['duplicate-key', 'dataDir=/zk/other', 'its files in "/zk/other"'],
     ['unknown-key', 'datalogdir=/ssd/txlog', 'its transaction logs in "/zk/data"'],
     ['ineffective-key', 'zookeeper.dataLogDir=/ssd/txlog', 'its transaction logs in "/zk/data"'],
-  ])('begins with the move: %s for %s', async (code, line, place) => {
+  ])('includes the move: %s for %s', async (code, line, place) => {
     write('zoo.cfg', [...SOUND, line].join('\n'))
     const { remedy } = (await lint()).findings.find((finding) => finding.code === `config.${code}`)!
-    expect(remedy).toMatch(/^A server that has run keeps .* stop the server and move /)
+    expect(remedy).toMatch(/^A server that has run keeps .* stop the server, move /)
     expect(remedy).toContain(place)
   })
 
