@@ -4,8 +4,9 @@
  */
 
 import { basename } from 'node:path'
+import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { adminSettings, isAdminOptIn } from '../admin-server.ts'
-import { isTrue } from '../java/values.ts'
+import { integerProperty, isTrue } from '../java/values.ts'
 import { aliasOf, isReadBy, keySpec } from '../keys/table.ts'
 import type { KeySpec } from '../keys/types.ts'
 import { type Member, type Setting, serverEntryOf, settingOf } from '../member.ts'
@@ -23,6 +24,12 @@ const PREFERRED_FLAGS: Readonly<Record<string, string>> = {
   'multiAddress.enabled': 'only the JVM flag allows server entries with multiple addresses',
 }
 
+/** Keys that select the data or the members, or that switch off a protection. */
+const NEVER_ACTIVATED = [
+  ...['dataDir', 'dataLogDir', 'dynamicConfigFile', 'server.N', 'group.N', 'weight.N', 'peerType'],
+  ...['skipACL', 'forceSync', 'snapshot.trust.empty', 'DigestAuthenticationProvider.superDigest'],
+]
+
 /** Text that needs no quoting in java.env. */
 const SHELL_SAFE_VALUE = /^[\w.,:/@%+=-]*$/
 
@@ -30,7 +37,9 @@ type Rationale = Pick<ConfigChange, 'why' | 'takesEffect'>
 
 /** Converts zoo.cfg keys for another release: renames them, moves them to JVM flags, and fixes rejected values. */
 export function convertKeys(member: Member, release: Release, draft: Draft): void {
-  for (const setting of member.settings.values()) convertKey(setting, member, release, draft)
+  for (const setting of member.settings.values()) {
+    if (!isHarmfulOnceRead(setting)) convertKey(setting, member, release, draft)
+  }
   if (isAdminOptIn(release)) keepAdminServer(member, draft)
   if (lacksPrometheusPort((key) => member.settings.get(key)?.value, release)) keepPrometheusPort(member, draft)
 }
@@ -55,8 +64,7 @@ function keepAdminServer(member: Member, draft: Draft): void {
 
 function convertKey(setting: Setting, member: Member, release: Release, draft: Draft): void {
   const { key } = setting
-  // The key that the user meant by a name that no server reads, such as snapCount for zookeeper.snapCount.
-  const intendedSpec = key.startsWith('zookeeper.') ? keySpec(key.slice('zookeeper.'.length)) : aliasOf(key)
+  const intendedSpec = intendedSpecOf(key)
   const spec = keySpec(key)
   const newName = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
   if (intendedSpec !== undefined) {
@@ -76,6 +84,18 @@ function convertKey(setting: Setting, member: Member, release: Release, draft: D
   } else {
     convertBoolean(setting, release, draft)
   }
+}
+
+/** The key that the user meant by a name that no server reads, such as snapCount for zookeeper.snapCount. */
+function intendedSpecOf(key: string): KeySpec | undefined {
+  return key.startsWith('zookeeper.') ? keySpec(key.slice('zookeeper.'.length)) : aliasOf(key)
+}
+
+/** A line that the server has ignored stays as it is, for config lint to report, if it could cost data or protection. */
+function isHarmfulOnceRead({ key, value }: Setting): boolean {
+  const spec = intendedSpecOf(key) ?? keySpec(key)
+  if (spec?.name === 'jute.maxbuffer') return (integerProperty(value) ?? Infinity) < DEFAULT_JUTE_MAXBUFFER
+  return spec !== undefined && spec.name !== key && NEVER_ACTIVATED.includes(spec.name)
 }
 
 /** True only for a removed key. A key that is newer than the release, as in a downgrade, does not count. */

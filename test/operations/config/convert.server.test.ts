@@ -127,6 +127,10 @@ describe('keys', () => {
     ['quorumListenOnAllIPs=TRUE', '3.9', 'quorumListenOnAllIPs=TRUE\n'],
     ['oraclePath=/x', '3.5', 'oraclePath=/x\n'],
     ['nobody.knows=1', '3.9', 'nobody.knows=1\n'],
+    // These ignored lines would cost data or protection.
+    ['zookeeper.dataLogDir=/ssd', '3.9', 'zookeeper.dataLogDir=/ssd\n'],
+    ['zookeeper.skipACL=yes', '3.9', 'zookeeper.skipACL=yes\n'],
+    ['jute.maxbuffer=4096', '3.9', 'jute.maxbuffer=4096\n'],
   ])('%j for %s', async (lines, zookeeper, expected) => {
     const { text, env } = await converted(lines, { zookeeper })
     expect([text, env]).toEqual([expected, null])
