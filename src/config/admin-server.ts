@@ -26,3 +26,13 @@ export function adminAddress(member: Member, release: Release): string | null {
   if (!runsAdminServer(settingOf(member, 'admin.enableServer')?.value, release)) return null
   return settingOf(member, 'admin.serverAddress')?.value ?? '0.0.0.0'
 }
+
+/** The commands of 3.9 and later that download and replace the whole tree. Any digest login may run them by default. */
+export const TREE_COMMANDS = ['restore', 'snapshot'] as const
+
+export const switchOf = (command: (typeof TREE_COMMANDS)[number]): string => `admin.${command}.enabled`
+
+/** Whether only clients with a certificate reach the AdminServer. `isOn` looks up a switch. */
+export function needsCertificate(isOn: (key: string) => boolean): boolean {
+  return isOn('admin.forceHttps') && isOn('admin.needClientAuth')
+}

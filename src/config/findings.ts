@@ -126,6 +126,14 @@ export const OTHER_FINDINGS = {
     remedy: 'Run chmod 600 on the file, and make the service user its owner.',
     source: "Administrator's Guide",
   },
+  'config.data-readable': {
+    summary: 'The snapshots or transaction logs are world-readable.',
+    cause:
+      'The server creates its files with the default umask. They contain every value, and ACLs do not apply to them.',
+    evidence: 'The directory.',
+    remedy: "Make the server's user the owner of version-2, and run chmod o-rwx on it.",
+    source: 'FileTxnSnapLog',
+  },
   'config.store-missing': {
     summary: 'A key or trust store cannot be opened.',
     cause: 'The path is wrong, or permission is denied.',

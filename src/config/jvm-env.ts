@@ -7,7 +7,7 @@ import { basename } from 'node:path'
 import { type Field, literalText, splitFields } from './launcher/expansion.ts'
 import { reportCarriageReturns, reportUnusedFlags } from './launcher/ineffective-flags.ts'
 import { interpretFlags, type JvmFlags, mayBeAnyFlag } from './launcher/jvm-flags.ts'
-import { type Launcher, valuesPassedToJvm } from './launcher/passed-values.ts'
+import { JAVA_VARIABLES, type Launcher, valuesPassedToJvm } from './launcher/passed-values.ts'
 import { type Diagnostic, Shell, type ShellFile } from './launcher/shell.ts'
 
 export const DEBIAN_HOME = '/usr/share/zookeeper'
@@ -22,6 +22,8 @@ export interface JvmEnv extends JvmFlags {
   readonly files: readonly string[]
   /** Flags that are written in a file but do not reach the server as written. */
   readonly ignored: readonly Diagnostic[]
+  /** The known text of the variables that Java itself reads. */
+  readonly environmentOptions?: string | undefined
   /** The Java executable, if the files select one; null if its path is not a constant. */
   readonly java?: string | null | undefined
 }
@@ -58,7 +60,10 @@ export function parseLauncherEnv(sources: readonly ShellFile[], launcher: Launch
     ...(mayPassAnyFlag ? [] : reportUnusedFlags(shell, passedValues.flat())),
     ...reportCarriageReturns(flags, file),
   ]
-  return { ...flags, launcher, file, files, unknown, ignored, java: selectedJava(shell, launcher) }
+  const environmentOptions = JAVA_VARIABLES.flatMap((name) => splitFields(shell.variables.get(name) ?? []))
+    .map(({ prefix }) => prefix)
+    .join(' ')
+  return { ...flags, launcher, file, files, unknown, ignored, environmentOptions, java: selectedJava(shell, launcher) }
 }
 
 /** Returns undefined if the files do not select a Java executable, and null if its path cannot be evaluated. */

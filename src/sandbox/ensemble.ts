@@ -36,6 +36,8 @@ export interface UpOptions extends Pick<SandboxSpec, 'properties' | 'jvmFlags'> 
   readonly static?: boolean
   /** A data directory that is copied to every server before the first start. */
   readonly seed?: string | undefined
+  /** The servers get the data of a backup. */
+  readonly isRestored?: boolean
   readonly timeoutMs: number
   readonly progress: Progress
   readonly signal?: AbortSignal | undefined

@@ -13,6 +13,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { copyFile, mkdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { switchOf, TREE_COMMANDS } from '../config/admin-server.ts'
 import { escapeNonAscii, lastEntries, parseProperties } from '../config/java/properties.ts'
 import { SUPER_DIGEST_KEY, superDigest } from '../config/super-digest.ts'
 import { packageRoot } from '../support/package-root.ts'
@@ -67,6 +68,8 @@ export async function writeServerFiles(
   const templates = join(packageRoot(), 'templates/sandbox')
   const files = serverFiles(sandbox, server)
 
+  // The directory of the sandbox may be an existing one that other users can enter.
+  await mkdir(files.directory, { recursive: true, mode: 0o700 })
   await mkdir(files.dataDir, { recursive: true })
   await mkdir(files.logDir, { recursive: true })
   if (server.role !== 'standalone') await writeFile(join(files.dataDir, 'myid'), `${server.id}\n`)
@@ -143,10 +146,7 @@ function configText(sandbox: SandboxSpec, server: ServerSpec, digest: string): s
     `dataLogDir=${files.logDir}`,
   ]
   if (!wasCreatedStatic(sandbox, server)) lines.push('4lw.commands.whitelist=*', `${SUPER_DIGEST_KEY}=${digest}`)
-  if (isAtLeast(sandbox.zookeeper, '3.10')) lines.push('admin.enableServer=true')
-  if (isAtLeast(sandbox.zookeeper, '3.5')) {
-    lines.push(`admin.serverAddress=${HOST}`, `admin.serverPort=${server.adminPort}`)
-  }
+  lines.push(...adminLines(sandbox, server))
   if (hasDynamicFile) {
     lines.push('standaloneEnabled=false', 'reconfigEnabled=true', `dynamicConfigFile=${files.config}.dynamic`)
   } else {
@@ -157,6 +157,17 @@ function configText(sandbox: SandboxSpec, server: ServerSpec, digest: string): s
 
   const members = server.role === 'standalone' || hasDynamicFile ? '' : memberLines(sandbox)
   return escapeNonAscii(`${lines.join('\n')}\n${members}`)
+}
+
+/** Every user of the machine reaches the AdminServer, so its commands that download and replace the tree are off. */
+function adminLines({ zookeeper, properties }: SandboxSpec, { adminPort }: ServerSpec): readonly string[] {
+  if (!isAtLeast(zookeeper, '3.5')) return []
+  if (adminPort === null) return ['admin.enableServer=false']
+  const lines = [`admin.serverAddress=${HOST}`, `admin.serverPort=${adminPort}`]
+  if (isAtLeast(zookeeper, '3.10')) lines.unshift('admin.enableServer=true')
+  if (!isAtLeast(zookeeper, '3.9') || properties.includes('admin.enableServer=false')) return lines
+  const unsetKeys = TREE_COMMANDS.map(switchOf).filter((key) => !properties.some((line) => line.startsWith(`${key}=`)))
+  return [...lines, ...unsetKeys.map((key) => `${key}=false`)]
 }
 
 function memberLines(sandbox: SandboxSpec): string {

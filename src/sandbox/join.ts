@@ -46,7 +46,8 @@ async function reserve(name: string, role: Role) {
       })
     }
     const id = Math.max(...spec.servers.map((existing) => existing.id)) + 1
-    const [server] = await newServers([role], id, spec.zookeeper, await listSandboxes())
+    const hasAdminServer = spec.servers.some(({ adminPort }) => adminPort !== null)
+    const [server] = await newServers([role], id, hasAdminServer, await listSandboxes())
     const updatedSpec = { ...spec, servers: [...spec.servers, server!] }
     await writeState(updatedSpec)
     return { spec: updatedSpec, server: server! }

@@ -1,7 +1,6 @@
 import { createServer } from 'node:net'
 import { ZkopsError } from '../support/errors.ts'
 import { textOrEmptySync } from '../support/text-or-empty.ts'
-import { isAtLeast } from './releases.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
 const PORTS_PER_SERVER = 4
@@ -10,7 +9,7 @@ const PORTS_PER_SERVER = 4
 export async function newServers(
   roles: readonly ServerSpec['role'][],
   firstId: number,
-  zookeeper: string,
+  hasAdminServer: boolean,
   sandboxes: readonly SandboxSpec[],
 ): Promise<readonly ServerSpec[]> {
   const takenPorts = new Set(sandboxes.flatMap(({ servers }) => servers.flatMap(portsOf)))
@@ -23,7 +22,7 @@ export async function newServers(
       id: firstId + i,
       role,
       clientPort,
-      adminPort: isAtLeast(zookeeper, '3.5') ? adminPort : null,
+      adminPort: hasAdminServer ? adminPort : null,
       quorumPort: isStandalone ? null : quorumPort,
       electionPort: isStandalone ? null : electionPort,
     }

@@ -10,6 +10,7 @@ import { ZkopsError } from '../support/errors.ts'
 import { sandboxesDirectory } from './directories.ts'
 import type { UpOptions } from './ensemble.ts'
 import { newServers } from './new-servers.ts'
+import { isAtLeast } from './releases.ts'
 import { listSandboxes, type SandboxSpec, type ServerSpec, withLock, writeState } from './state.ts'
 
 const FIRST_SERVER_ID = 1
@@ -32,7 +33,7 @@ export async function reserve(options: UpOptions): Promise<SandboxSpec> {
       })
     }
 
-    const servers = await newServers(rolesOf(options), FIRST_SERVER_ID, installation.version, sandboxes)
+    const servers = await newServers(rolesOf(options), FIRST_SERVER_ID, hasAdminServer(options), sandboxes)
     const spec: SandboxSpec = {
       name,
       dir,
@@ -60,6 +61,11 @@ function checkName(name: string, sandboxes: readonly SandboxSpec[]): void {
       hint: `Choose another name, or remove the sandbox: zkops sandbox down ${name}`,
     })
   }
+}
+
+/** A server with restored data gets no AdminServer, which every user of the machine would reach. */
+function hasAdminServer({ installation, isRestored, properties }: UpOptions): boolean {
+  return isAtLeast(installation.version, '3.5') && (!isRestored || properties.includes('admin.enableServer=true'))
 }
 
 function rolesOf({ standalone, members, observers }: UpOptions): readonly ServerSpec['role'][] {

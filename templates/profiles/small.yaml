@@ -56,7 +56,7 @@ settings:
     why: The commands that monitoring and zkops use. Commands that list all watches or reset counters stay disabled.
   admin.enableServer:
     value: true
-    why: Monitoring and zkops query the AdminServer.
+    why: Monitoring and zkops query the AdminServer. Disable it before you add a password or digest, which it would show.
   admin.serverAddress:
     value: 127.0.0.1
     why: The AdminServer exposes the configuration without authentication, so it listens on loopback only.

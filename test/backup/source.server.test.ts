@@ -1,7 +1,7 @@
 /* The live commands that read a repository. */
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { withSession } from '../../src/net/client/session.ts'
 import { expectValid } from '../helpers/assertions/schema.ts'
@@ -45,7 +45,11 @@ test('sandbox up starts an ensemble at a point in time, with its own membership'
     '--json',
   )
   expect(exitCode, stderr).toBe(0)
-  for (const { clientPort } of JSON.parse(stdout).servers) {
+  for (const { clientPort, adminPort, config, logFile } of JSON.parse(stdout).servers) {
+    // Other users of the machine reach neither an AdminServer nor the files.
+    expect([adminPort, statSync(dirname(config)).mode & 0o077]).toEqual([null, 0])
+    expect(readFileSync(config, 'utf8')).toContain('admin.enableServer=false')
+    expect(readFileSync(logFile, 'utf8')).not.toContain('Started AdminServer')
     await session(`127.0.0.1:${clientPort}`, async (client) => {
       expect(String(await client.get('/app/key'))).toBe('value')
       const { text } = await client.config()

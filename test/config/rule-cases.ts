@@ -235,18 +235,30 @@ export const RULE_CASES: readonly RuleCase[] = [
   { code: 'admin-exposed', all: ['-admin.serverAddress'], release: '3.8' },
   {
     code: 'admin-restore',
-    all: ['admin.serverAddress=10.0.0.1', 'admin.forceHttps=true', 'admin.needClientAuth=true'],
+    all: [
+      'admin.serverAddress=10.0.0.1',
+      'admin.forceHttps=true',
+      'admin.needClientAuth=true',
+      '-admin.restore.enabled',
+    ],
   },
+  { code: 'admin-restore', all: ['-admin.snapshot.enabled'] },
+  { code: 'admin-secrets', all: ['ssl.trustStore.password=x'], also: ['inline-password'] },
+  { code: 'secret-flag', all: ['admin.enableServer=false'], env: ['-Djavax.net.ssl.trustStorePassword=x'] },
   { code: 'four-letter-words-wide', all: ['4lw.commands.whitelist=srvr,mntr,wchc'] },
   { code: 'four-letter-words-wide', all: ['4lw.commands.whitelist=*'] },
   { code: 'admin-off', release: '3.10' },
   {
     code: 'admin-exposed',
     release: '3.10',
-    all: ['-admin.serverAddress', 'admin.enableServer=TRUE'],
+    all: ['-admin.serverAddress', '-admin.restore.enabled', 'admin.enableServer=TRUE'],
     also: ['admin-restore'],
   },
-  { code: 'four-letter-words-narrow', release: '3.10', all: ['-admin.serverAddress', '-4lw.commands.whitelist'] },
+  {
+    code: 'four-letter-words-narrow',
+    release: '3.10',
+    all: ['-admin.serverAddress', '-admin.snapshot.enabled', '-admin.restore.enabled', '-4lw.commands.whitelist'],
+  },
   { code: 'no-autopurge', release: '3.10', all: ['admin.enableServer=true', 'autopurge.purgeInterval=720'] },
   { code: 'no-autopurge', release: '3.10', all: ['admin.enableServer=true', 'autopurge.purgeInterval=0m'] },
   {
@@ -272,7 +284,7 @@ export const RULE_CASES: readonly RuleCase[] = [
     release: '3.9.5',
     all: [...STORES, ...ASYNC, 'sslQuorum=true', 'ssl.quorum.hostnameVerification=true'],
   },
-  { code: 'inline-password', all: ['ssl.keyStore.password=secret'] },
+  { code: 'inline-password', all: ['ssl.keyStore.password=secret', 'admin.enableServer=false'] },
   { code: 'close-socket', all: [...STORES, 'sslQuorum=true'] },
   {
     code: 'kerberos-reconfig',
@@ -286,7 +298,7 @@ export const RULE_CASES: readonly RuleCase[] = [
     env: ['-XX:MaxDirectMemorySize=512m'],
   },
   { code: 'audit-off', all: ['audit.enable=false'] },
-  { code: 'super-digest', all: ['DigestAuthenticationProvider.superDigest=super:x'] },
+  { code: 'super-digest', all: ['DigestAuthenticationProvider.superDigest=super:x', 'admin.enableServer=false'] },
 
   { code: 'release-loses-data', release: '3.9.3', also: ['release-cve'] },
   { code: 'release-diff-race', release: '3.8.4', also: ['release-cve'] },

@@ -22,7 +22,7 @@ const CLEAN = [
   ...['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'dataDir=/zk/data', 'dataLogDir=/zk/log'],
   ...['standaloneEnabled=false', 'reconfigEnabled=true', 'dynamicConfigFile=/zk/zoo.cfg.dynamic'],
   ...['autopurge.purgeInterval=1', '4lw.commands.whitelist=srvr,mntr,ruok', 'admin.serverAddress=127.0.0.1'],
-  'jvm.pause.monitor=true',
+  ...['jvm.pause.monitor=true', 'admin.snapshot.enabled=false', 'admin.restore.enabled=false'],
 ]
 const ENV = ['-Xms8g', '-Xmx8g', '-Dzookeeper.db.autocreate=false', '-Dzookeeper.datadir.autocreate=false']
 

@@ -104,6 +104,7 @@ export default class ConfigGenerate extends ChangeCommand {
       ...memberSource,
       ...jobOptions(flags),
       dataDir: flags['data-dir'],
+      hasDefaultDataDir: metadata.flags['data-dir']?.setFromDefault === true,
       logDir: flags['log-dir'],
       confDir: flags['conf-dir'],
       zookeeperHome: flags['zookeeper-home'],

@@ -12,7 +12,7 @@ import { sandboxText } from '../../render/sandbox/sandbox.ts'
 export default class SandboxUp extends ZkopsCommand {
   static override summary = 'Start a local ZooKeeper ensemble for testing.'
   static override description =
-    'Start real servers on free loopback ports, to rehearse a change, try zkops or test an application. The command installs the release if needed, and waits until all servers are serving.\n\nEach server gets its own data and log directories, a small heap and, from 3.5, an AdminServer and a dynamic configuration. The superuser password is stored in a file that only you can read.\n\nWith --repo, the servers start from a backup, at the point in time in --at. They never contact the original members.'
+    'Start real servers on free loopback ports, to rehearse a change, try zkops or test an application. The command installs the release if needed, and waits until all servers are serving.\n\nEach server gets its own data and log directories, a small heap and, from 3.5, an AdminServer and a dynamic configuration. The superuser password is stored in a file that only you can read.\n\nWith --repo, the servers start from a backup, at the point in time in --at. They have no AdminServer, and never contact the original members.'
   static override examples = [
     example('Start three servers of the default release.', '--name rehearsal'),
     example(

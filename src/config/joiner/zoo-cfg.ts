@@ -3,6 +3,7 @@
 import { isAdminOptIn } from '../admin-server.ts'
 import { isEntryKey, type ServerLine } from '../ensemble.ts'
 import { settingOf } from '../member.ts'
+import { reliesOnPurgeJob } from '../purge-job.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import { hostKind } from '../topology.ts'
 import { type Joiner, reboundSettings } from './addresses.ts'
@@ -21,6 +22,8 @@ export function buildZooCfg({ line }: Joiner, inputs: JoinerInputs, staticEntrie
     ...pathAndPortEdits(line, inputs),
   ])
   if (hasOtherLauncher && needsAutocreateOff(inputs)) edits.set('db.autocreate', 'false')
+  // The job is not copied, and without any purge the joiner's disk would fill up.
+  if (reliesOnPurgeJob(base)) edits.set('autopurge.purgeInterval', '1')
   return rewriteProperties(base.properties, edits)
 }
 

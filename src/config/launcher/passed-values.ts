@@ -13,6 +13,9 @@ import type { Shell } from './shell.ts'
 
 export type Launcher = 'apache' | 'debian' | 'debian-script'
 
+/** The variables that Java itself reads, so that their options are not arguments of the process. */
+export const JAVA_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS']
+
 /** Returns the values that reach the JVM, from the lowest precedence to the highest. */
 export function valuesPassedToJvm({ variables, exported }: Shell, launcher: Launcher): readonly ShellValue[] {
   const variable = (name: string): ShellValue => variables.get(name) ?? []

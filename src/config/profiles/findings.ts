@@ -110,10 +110,11 @@ export const GENERATE_FINDINGS = {
     source: 'zkops quorum simulate',
   },
   'generate.secret-in-configmap': {
-    summary: 'The Kubernetes ConfigMap contains a password or the superuser digest.',
-    cause: 'The ConfigMap includes zoo.cfg and java.env. A weak password can be recovered from its digest.',
+    summary: 'The Kubernetes ConfigMap would contain a password or the superuser digest.',
+    cause:
+      'Your templates have a form in which zkops cannot turn the ConfigMap into a Secret. Every role that may view the namespace can read a ConfigMap.',
     evidence: 'The manifest; never the secret.',
-    remedy: 'Use a long random password, restrict read access to the ConfigMap, and do not commit the manifest.',
+    remedy: 'Make kubernetes/configmap.yaml a Secret with stringData, and mount it in statefulset.yaml.',
     source: 'DigestAuthenticationProvider',
   },
   'generate.default-name': {
@@ -132,9 +133,9 @@ export const GENERATE_FINDINGS = {
   },
   'generate.moved-data': {
     summary: 'The new files name other data directories than those that they replace.',
-    cause: 'Flags of an earlier run are not repeated. A server does not move its data.',
+    cause: 'A flag or the inventory names other directories. A server does not move its data.',
     evidence: 'The replaced zoo.cfg.',
-    remedy: 'If the members have data, pass the earlier directories with --data-dir and --log-dir.',
+    remedy: 'If the members have data, stop each one and move its files, or name the earlier directories.',
     source: 'zkops help configurations',
   },
   'generate.stale-files': {

@@ -25,6 +25,8 @@ export interface ValueInputs extends SpaceInputs {
   readonly members: readonly NewMember[]
   /** Enables the Prometheus metrics provider. */
   readonly metrics: boolean
+  /** Each member gets a job that purges in place of autopurge. */
+  readonly hasPurgeJob?: boolean
   /** The value of --heap. */
   readonly heapBytes?: number | undefined
   /** The values of --jvm-flag, without -Xmx. */

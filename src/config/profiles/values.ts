@@ -2,8 +2,12 @@
 
 import { capitalized } from '../../support/capitalized.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { isSecretName } from '../../support/secrets.ts'
+import { switchOf, TREE_COMMANDS } from '../admin-server.ts'
 import { keySpec } from '../keys/table.ts'
 import { PROMETHEUS_PROVIDER } from '../prometheus.ts'
+import { PURGE_JOB_REASON } from '../purge-job.ts'
+import { treeCommandValues, withoutAdminLeak } from './admin-values.ts'
 import { dataDirReason, logDirReason } from './directory-reasons.ts'
 import { type GeneratedValue, isSupportedBy, type MemberPaths, type ValueInputs } from './generated-value.ts'
 import { jvmValues } from './jvm-values.ts'
@@ -47,9 +51,16 @@ export function valuesFor(
   ]
   // The first value of a key wins. The profile's explicit settings come before the computed ones.
   const distinctValues = values.filter(({ key }, i) => values.findIndex((first) => first.key === key) === i)
-  const supportedValues = distinctValues.filter(({ key, place }) => place !== 'zoo.cfg' || isSupportedBy(release, key))
+  const supportedValues = distinctValues.filter(
+    ({ key, value, place }) => place !== 'zoo.cfg' || isSupportedBy(release, key) || isImplied(key, value),
+  )
 
-  return withOverrides(supportedValues, set)
+  return withoutAdminLeak(withOverrides(supportedValues, set), inputs)
+}
+
+/** A release that lacks the key behaves as this value says, and keeps that behavior after an upgrade. */
+function isImplied(key: string, value: string): boolean {
+  return TREE_COMMANDS.some((command) => switchOf(command) === key) && value === keySpec(key)?.implied
 }
 
 /** Applies --set. An override takes the position of the value that it replaces, and a new key is appended. */
@@ -64,6 +75,9 @@ function withOverrides(values: readonly GeneratedValue[], set: ValueInputs['set'
 export function targetOfKey(key: string): Pick<GeneratedValue, 'key' | 'place'> {
   if (/^(group|weight)\./.test(key)) return { key, place: 'dynamic' }
   if (FLAGS_ONLY.includes(key)) return { key: `-Dzookeeper.${key}=`, place: 'java.env' }
+  // A flag would be in the process list. The server passes the key of zoo.cfg on as the same property.
+  if (isSecretName(key) && key.startsWith('zookeeper.'))
+    return { key: key.slice('zookeeper.'.length), place: 'zoo.cfg' }
   const isFlag = keySpec(key)?.place === 'flag' || key.startsWith('zookeeper.')
   return isFlag ? { key: `-D${key}=`, place: 'java.env' } : { key, place: 'zoo.cfg' }
 }
@@ -91,15 +105,20 @@ function* fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs)
 
   const defaultAdminPort = ADMIN_PORT + (member.onHost ?? 0)
   yield setting('admin.serverPort', String(member.adminPort ?? defaultAdminPort), adminReason(member))
+  yield* treeCommandValues(inputs.release)
   if (inputs.metrics) yield* metricsValues(member)
   for (const [key, defaultValue] of Object.entries(HEAP_BOUND_DEFAULTS)) {
     yield* sizedSetting(key, heapBoundLimit(heap, defaultValue))
   }
 }
 
-/** The settings of the profile whose values depend on the load. */
-function* loadAdjustedValues({ profile, facts }: ValueInputs, tickTime: number): Generator<GeneratedValue> {
+/** The settings of the profile whose values depend on the load or the jobs. */
+function* loadAdjustedValues(
+  { profile, facts, hasPurgeJob }: ValueInputs,
+  tickTime: number,
+): Generator<GeneratedValue> {
   const { settings } = profile
+  if (hasPurgeJob) yield setting('autopurge.purgeInterval', '0', PURGE_JOB_REASON)
   if (settings.snapCount) yield* sizedSetting('snapCount', snapCount(settings.snapCount.value, facts))
   if (settings.syncLimit) yield* sizedSetting('syncLimit', syncLimit(settings.syncLimit.value, tickTime, facts))
   if (settings.maxCnxns) yield* sizedSetting('maxCnxns', connectionLimit(settings.maxCnxns.value, facts))

@@ -1,9 +1,17 @@
 /* Lint rules about what a client can do without a login, and about monitoring endpoints that are switched off. */
 
-import { adminAddress, adminSettings, isAdminOptIn } from '../admin-server.ts'
+import {
+  adminAddress,
+  adminSettings,
+  isAdminOptIn,
+  needsCertificate,
+  switchOf,
+  TREE_COMMANDS,
+} from '../admin-server.ts'
 import { listItems } from '../keys/meaning.ts'
 import { isOn, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
+import { secretArguments, secretSettings } from '../secret-settings.ts'
 import { hostKind } from '../topology.ts'
 import { memberRule, type Rule, whenSet } from './rule.ts'
 
@@ -32,13 +40,13 @@ export const EXPOSURE_RULES: readonly Rule[] = [
       'The AdminServer listens on all addresses without HTTPS and client certificates. It exposes the configuration file and all system properties, including passwords.',
     evidence: 'The AdminServer address.',
     remedy:
-      'Set admin.serverAddress=127.0.0.1 or admin.enableServer=false; checks from other hosts then need mntr and conf in 4lw.commands.whitelist. Or set admin.forceHttps=true and admin.needClientAuth=true.',
+      'Set admin.enableServer=false; checks then need mntr and conf in 4lw.commands.whitelist. To keep the AdminServer, set admin.serverAddress=127.0.0.1, or admin.forceHttps=true and admin.needClientAuth=true, and run lint again.',
     source: 'JettyAdminServer; Commands',
     *check(member, { release }) {
       const address = adminAddress(member, release)
       // The address is null if the AdminServer is disabled.
       if (address === null || hostKind(address) === 'loopback') return
-      if (isOn(member, 'admin.forceHttps', release) && isOn(member, 'admin.needClientAuth', release)) return
+      if (needsCertificate((key) => isOn(member, key, release))) return
       yield {
         setting: settingOf(member, 'admin.serverAddress'),
         key: 'admin.serverAddress',
@@ -51,24 +59,68 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     id: 'L-X03',
     code: 'config.admin-restore',
     level: 'ERROR',
-    summary: 'Any client that can reach the AdminServer can replace the database.',
-    cause: 'Snapshot and restore require all permissions on the root znode, which its default ACL grants to everyone.',
+    summary: 'Any client that can reach the AdminServer can download or replace the tree.',
+    cause:
+      'Snapshot and restore require all permissions on the root znode, which its default ACL grants to everyone. The ACLs of other znodes are not checked. On loopback, every user of the host is such a client.',
     evidence: 'The AdminServer address and the commands. The root ACL cannot be checked from configuration files.',
-    remedy:
-      'Set admin.restore.enabled=false and admin.snapshot.enabled=false, or restrict the ACL of / and the address.',
+    remedy: 'Set admin.restore.enabled=false and admin.snapshot.enabled=false, or restrict the ACL of /.',
     source: 'CVE-2025-58457; Commands.RestoreCommand',
     *check(member, { release }) {
       const address = adminAddress(member, release)
       // The snapshot and restore commands exist since 3.9, and are enabled by default.
-      if (release.minor < 9 || address === null || hostKind(address) === 'loopback') return
-      const commands = ['restore', 'snapshot'].filter(
-        (name) => settingOf(member, `admin.${name}.enabled`)?.value.toLowerCase() !== 'false',
+      if (release.minor < 9 || address === null) return
+      const commands = TREE_COMMANDS.filter(
+        (name) => settingOf(member, switchOf(name))?.value.toLowerCase() !== 'false',
       )
       if (commands.length === 0) return
+      const isLocal = hostKind(address) === 'loopback'
+      if (isLocal && needsCertificate((key) => isOn(member, key, release))) return
+      const clients = isLocal ? "every user of the host can run the AdminServer's" : 'AdminServer clients can run'
       yield {
         key: 'admin.restore.enabled',
-        message: `AdminServer clients can run ${commands.join(' and ')} unless the ACL of / is restricted`,
+        level: isLocal ? 'HIGH' : undefined,
+        message: `${clients} ${commands.join(' and ')} unless the ACL of / is restricted`,
         evidence: { address, commands },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X21',
+    code: 'config.admin-secrets',
+    level: 'HIGH',
+    summary: 'The AdminServer shows a secret to every user of the host.',
+    cause: 'Its command system_properties needs no login, and prints the settings of zoo.cfg and the JVM flags.',
+    evidence: 'The keys; never the values.',
+    remedy:
+      'Set admin.enableServer=false; checks then need mntr and conf in 4lw.commands.whitelist. Or set admin.forceHttps=true and admin.needClientAuth=true.',
+    source: 'Commands.SystemPropertiesCommand',
+    *check(member, { release }) {
+      const address = adminAddress(member, release)
+      // config.admin-exposed reports every other address.
+      if (address === null || hostKind(address) !== 'loopback') return
+      if (needsCertificate((key) => isOn(member, key, release))) return
+      const keys = secretSettings(member).map(({ key }) => key)
+      if (keys.length === 0) return
+      yield {
+        key: 'admin.enableServer',
+        message: `every user of the host can read ${keys.join(' and ')} from the AdminServer`,
+        evidence: { address, keys },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X22',
+    code: 'config.secret-flag',
+    level: 'HIGH',
+    summary: 'A JVM flag shows a secret in the process list.',
+    cause: 'Every user of a host can read the arguments of its processes.',
+    evidence: 'The name of the flag; never the value.',
+    remedy:
+      'Remove the flag, and change the secret. For -Dzookeeper.KEY, set KEY in a zoo.cfg that other users cannot read.',
+    source: 'proc_pid_cmdline(5)',
+    *check(member) {
+      for (const setting of secretArguments(member)) {
+        yield { setting, message: `every user of the host can read -D${setting.key} in the process list` }
       }
     },
   }),

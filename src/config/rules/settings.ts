@@ -87,6 +87,8 @@ export const SETTING_RULES: readonly Rule[] = [
         const definition = keySpec(setting.key)
         // The place `member` marks the server, group and weight entries, which this rule does not cover.
         if (definition === undefined || definition.place === 'member' || isReadBy(definition, release)) continue
+        // The release behaves as the line says, and the line keeps that behavior after an upgrade.
+        if (setting.value === definition.implied) continue
         // `since` lists the first release of each release line that reads the key, separated by spaces.
         const { since, until } = definition
         const availability = isSince(release, since)

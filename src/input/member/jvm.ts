@@ -1,5 +1,6 @@
 /* The JVM flags of a member, from its environment files, its units and its process. Pure. */
 import { type JvmEnv, parseJvmFlags } from '../../config/jvm-env.ts'
+import { JAVA_VARIABLES } from '../../config/launcher/passed-values.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { isAfterStart, launcherEnv } from '../../hosts/survey/next-start.ts'
 
@@ -15,6 +16,13 @@ type Reliability = 'complete' | 'partial' | 'unconfirmed'
 
 /** Merges the flags in the environment files with the surveyed flags. Null if neither source has any information. */
 export function surveyedJvm(survey: Survey, config: string, pathPrefix: string): JvmEnv | null {
+  const env = mergedJvm(survey, config, pathPrefix)
+  if (env === null) return null
+  const options = [env.environmentOptions, ...JAVA_VARIABLES.map((name) => survey.variables.get(name))]
+  return { ...env, environmentOptions: options.join(' ') }
+}
+
+function mergedJvm(survey: Survey, config: string, pathPrefix: string): JvmEnv | null {
   const fileEnv = launcherEnv(survey, config, pathPrefix)
   const source = pathPrefix + flagSource(survey, config)
   const reliability = reliabilityOf(survey)

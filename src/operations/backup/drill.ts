@@ -60,6 +60,7 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
       members: 1,
       observers: 0,
       standalone: true,
+      isRestored: true,
       timeoutMs: START_TIMEOUT_MS,
       progress,
       signal,

@@ -55,7 +55,8 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
         await fetched.remove()
       }
     })
-    return await sandboxUp({ ...options, seed: output, jvmFlags: [...requiredFlags, ...options.jvmFlags] })
+    const jvmFlags = [...requiredFlags, ...options.jvmFlags]
+    return await sandboxUp({ ...options, seed: output, isRestored: true, jvmFlags })
   } finally {
     await scratch.remove()
   }

@@ -4,16 +4,14 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { deviceFacts, type Mount, nearestExisting, readMounts } from '../../config/files/devices.ts'
 import { isProblem } from '../../config/files/problem.ts'
-import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { type JaasFile, parseJaas } from '../../config/java/jaas.ts'
-import { type Member, settingOf } from '../../config/member.ts'
+import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
-import { type DirectoryFacts, type Facts, lintFinding } from '../../config/rules/rule.ts'
+import type { DirectoryFacts, Facts } from '../../config/rules/rule.ts'
 import { jaasPath } from '../../config/security/login-section.ts'
 import { zxidFromName } from '../../datadir/names.ts'
 import type { Finding } from '../../support/finding.ts'
-import { isSecretName } from '../../support/secrets.ts'
 import { checkStores } from './check-stores.ts'
 
 function readJaas(path: string | undefined): readonly [string, JaasFile][] {
@@ -36,7 +34,7 @@ export function checkAllFiles(members: readonly Member[], release: Release, user
   return {
     directories: new Map([...new Set(paths)].map((path) => [path, directoryFacts(path, mounts)])),
     jaas: new Map(members.map(jaasPath).flatMap(readJaas)),
-    findings: [...checkStores(members, release, user), ...members.flatMap(permissionFindings)],
+    findings: checkStores(members, release, user),
   }
 }
 
@@ -76,21 +74,4 @@ function countFiles(directory: string): Pick<DirectoryFacts, 'logs' | 'snapshots
     snapshots: snapshots.length,
     snapshotBytes: newest === undefined ? null : statSync(join(directory, newest)).size,
   }
-}
-
-/** Reports secrets in world-readable files. */
-function permissionFindings(member: Member): readonly Finding[] {
-  const secretFiles = new Map<string, string>()
-  for (const setting of [...member.settings.values(), ...member.flags.values()]) {
-    if (isSecretName(setting.key)) secretFiles.set(setting.file, setting.key)
-  }
-  for (const prefix of ['ssl.', 'ssl.quorum.']) {
-    for (const name of ['keyStore.passwordPath', 'trustStore.passwordPath', 'keyStore.location']) {
-      const setting = settingOf(member, `${prefix}${name}`)
-      if (setting !== undefined) secretFiles.set(setting.value, setting.key)
-    }
-  }
-  return [...secretFiles]
-    .filter(([file]) => isWorldReadable(file))
-    .map(([file, key]) => lintFinding('config.world-readable', 'MEDIUM', `${file} is world-readable`, { file, key }))
 }

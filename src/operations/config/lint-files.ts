@@ -1,5 +1,7 @@
 /* Loads the files of config lint, from this machine or from the members. */
 
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { asDynamicFile, isDynamicFile } from '../../config/files/dynamic-file.ts'
 import { type LoadedMember, loadMember, readPipe } from '../../config/files/load.ts'
 import { rejectOtherFormat } from '../../config/files/read-member.ts'
@@ -25,6 +27,17 @@ export interface LoadedFiles {
   readonly dynamicFiles: readonly LoadedMember[]
   /** The files that the user of zkops may not read. */
   readonly deniedFiles: readonly LoadedMember[]
+}
+
+const THIS_MACHINE = {
+  id: 0,
+  host: 'localhost',
+  zone: null,
+  dataDir: null,
+  dataLogDir: null,
+  config: null,
+  pod: null,
+  ordinal: 0,
 }
 
 export async function loadFiles(paths: readonly string[], options: LoadOptions): Promise<LoadedFiles> {
@@ -54,9 +67,30 @@ async function readLocal(
     const contents = await readPipe(file, signal)
     const loaded = checkFiles ? loadForThisHost(file, contents) : loadPassedConfig(file, { contents })
     rejectOtherFormat(loaded.member)
-    configs.push(loaded)
+    configs.push(checkFiles || isOnItsHost(loaded) ? await withHostExposure(loaded, signal) : loaded)
   }
   return configs
+}
+
+/** The permissions of a copy, such as one in a Git repository, say nothing about the server. */
+function isOnItsHost({ member, foreignDataDir }: LoadedMember): boolean {
+  const dataDir = member.settings.get('dataDir')?.value
+  return dataDir !== undefined && foreignDataDir === undefined && existsSync(join(dataDir, 'version-2'))
+}
+
+/** Adds what the other users of this host can read. */
+async function withHostExposure(loaded: LoadedMember, signal: AbortSignal): Promise<LoadedMember> {
+  const { memberHost } = await import('../../hosts/member-host.ts')
+  const { readableFileFindings } = await import('./readable-files.ts')
+  const { withRunningSecrets } = await import('./running-secrets.ts')
+  const member = withRunningSecrets(loaded.member)
+  const findings = await readableFileFindings(member, {
+    host: memberHost(null, THIS_MACHINE, signal),
+    prefix: '',
+    dataDir: member.settings.get('dataDir')?.value,
+    dataLogDir: member.settings.get('dataLogDir')?.value,
+  })
+  return { ...loaded, member, findings: [...loaded.findings, ...findings] }
 }
 
 /** With --check-files, the user asks for the directories of this machine, as for a draft of its zoo.cfg. */

@@ -20,6 +20,7 @@ import type { MemberSelection } from '../../input/open.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { contained, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { readableFileFindings } from './readable-files.ts'
 
 export interface MemberConfigs extends Pick<Target, 'servers' | 'zookeeper'> {
   readonly read: readonly LoadedMember[]
@@ -58,9 +59,15 @@ async function memberConfig(server: InventoryServer, signal: AbortSignal): Promi
       hint: 'Set config for the server in zkops.yaml, and check its permissions.',
     })
   }
-  const loaded = loadSurveyed(server, survey, config)
-  const { stdout } = await memberHost(server.exec, server, signal).run(factsScript(config))
-  const source = regenerationOf(stdout.toString(), containerOf(server) !== undefined)
+  const surveyed = loadSurveyed(server, survey, config)
+  const host = memberHost(server.exec, server, signal)
+  const isContainer = containerOf(server) !== undefined
+  const place = { host, prefix: `${server.host}:`, dataDir: survey.dataDir?.path, dataLogDir: survey.dataLogDir?.path }
+  // A container has no other users.
+  const readableFiles = isContainer ? [] : await readableFileFindings(surveyed.member, place)
+  const loaded = { ...surveyed, findings: [...surveyed.findings, ...readableFiles] }
+  const { stdout } = await host.run(factsScript(config))
+  const source = regenerationOf(stdout.toString(), isContainer)
   if (source === undefined) return loaded
   const message = `the file ${source.reason}`
   const remedy = `${source.remedy}.`

@@ -43,6 +43,7 @@ const CLEAN = [
   ...['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'dataDir=/zk/data', 'dataLogDir=/zk/log'],
   ...['standaloneEnabled=false', 'reconfigEnabled=true', 'dynamicConfigFile=/zk/zoo.cfg.dynamic'],
   ...['autopurge.purgeInterval=1', '4lw.commands.whitelist=srvr', 'admin.serverAddress=127.0.0.1'],
+  ...['admin.snapshot.enabled=false', 'admin.restore.enabled=false'],
   'jvm.pause.monitor=true',
 ].join('\n')
 const MEMBERS = [1, 2, 3].map((id) => `server.${id}=zk${id}.example.org:2888:3888:participant;2181\n`).join('')

@@ -89,8 +89,9 @@ export class StatefulSetStandIn {
   }
 
   async #apply(files: readonly string[]): Promise<void> {
-    for (const { kind, metadata, data, spec } of objectsIn(files)) {
+    for (const { kind, metadata, data, stringData, spec } of objectsIn(files)) {
       if (kind === 'ConfigMap') this.#configMaps.set(metadata.name, data)
+      if (kind === 'Secret') this.#configMaps.set(metadata.name, stringData)
       if (kind !== 'StatefulSet') continue
       this.#template = spec.template
       await this.#scale(spec.replicas)

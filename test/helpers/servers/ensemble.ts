@@ -40,6 +40,7 @@ export interface TestEnsemble extends AsyncDisposable {
 }
 
 const TIMEOUT_MS = 120_000
+const STOCK_ADMIN_COMMANDS = { 'admin.snapshot.enabled': 'true', 'admin.restore.enabled': 'true' }
 
 /** Starts real servers of any release and waits until they serve. */
 export async function startEnsemble(options: EnsembleOptions = {}): Promise<TestEnsemble> {
@@ -48,7 +49,9 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
   const directory = await mkdtemp(join(tmpdir(), 'zkops-ensemble-'))
   const name = `test-${process.pid}-${directory.slice(-6)}`
   const disablesAdmin = !options.adminServer && isAtLeast(installation.version, '3.5')
-  const properties = { ...(disablesAdmin ? { 'admin.enableServer': 'false' } : {}), ...options.properties }
+  // A sandbox disables these commands, which a server with default settings has.
+  const treeCommands = isAtLeast(installation.version, '3.9') ? STOCK_ADMIN_COMMANDS : {}
+  const properties = { ...(disablesAdmin ? { 'admin.enableServer': 'false' } : treeCommands), ...options.properties }
   const status = await up({
     installation: { ...installation, classPath: [...installation.classPath, ...(options.libraries ?? [])] },
     name,

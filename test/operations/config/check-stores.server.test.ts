@@ -157,14 +157,4 @@ describe('--check-files', () => {
     const { stdout } = await zkops(['config', 'lint', join(stage, 'zoo.cfg'), '--check-files', '--json'])
     expect(JSON.parse(stdout).findings).toContainEqual(expect.objectContaining({ code: 'config.directory' }))
   })
-
-  test('world-readable secrets are reported', () => {
-    codes()
-    const config = join(stage, 'zoo.cfg')
-    writeFileSync(config, `dataDir=${stage}/data\nssl.keyStore.password=secret\n`)
-    chmodSync(config, 0o644)
-    const { findings } = checkAllFiles([loadMember(config).member], releaseOf('3.8'))
-    expect(findings.map(({ code }) => code)).toEqual(['config.world-readable'])
-    expect(JSON.stringify(findings)).not.toContain('secret')
-  })
 })

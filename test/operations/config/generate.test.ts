@@ -650,9 +650,7 @@ test('the superuser digest is written to private files and never shown', { tags:
   for (const file of ['1/zoo.cfg', 'kubernetes/configmap.yaml'])
     expect(statSync(join(stage, 'out', file)).mode & 0o007).toBe(0)
   expect(JSON.stringify({ ...generated, installers: undefined })).not.toContain(hash)
-  expect(generated.change.findings.map(({ code }) => code)).toEqual(
-    expect.arrayContaining(['config.super-digest', 'generate.secret-in-configmap']),
-  )
+  expect(generated.change.findings.map(({ code }) => code)).toContain('config.super-digest')
   expect((await lint()).findings.filter(({ severity }) => severity !== 'info')).toEqual([])
 })
 

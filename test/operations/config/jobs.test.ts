@@ -130,10 +130,9 @@ test('a login whose name a job would have to quote is left out with a warning', 
   const { inventory, ensemble } = inventoryWith('auth: {user: "a;b", passwordFile: /p}')
   const flags = `--profile small --with cron --inventory ${inventory} --ensemble ${ensemble} --output ${stage}/out`
   expect(await zkopsInProcess(`config generate ${flags} --execute`.split(' '))).toMatchObject({
-    exitCode: 0,
-    stderr: expect.stringContaining('do not log in as "a;b"'),
+    exitCode: 2,
+    stderr: expect.stringContaining('cannot log in as "a;b"'),
   })
-  expect(readFileSync(join(stage, 'out/cron/zkops-health-zookeeper'), 'utf8')).not.toMatch(/a;b|--password-file/)
 })
 
 test('a run that changes the data directories of the replaced files warns', { tags: ['slow'] }, async () => {

@@ -164,7 +164,7 @@ describe('Kubernetes', () => {
   test('an ejected ConfigMap with another layout still gets the steps of an update', { tags: ['slow'] }, async () => {
     const { generate, eject } = regenerator(PODS)
     eject('kubernetes/configmap.yaml', (text) =>
-      text.replace('ConfigMap\n', 'Secret\n').replace('\ndata:', '\nstringData:'),
+      text.replace('ConfigMap\n', 'Secret\n').replace('\ndata:', '\notherData:'),
     )
     await generate('1')
     expect((await generate('1', { set: ['syncLimit=6'] })).commands).toEqual([APPLY])

@@ -4,6 +4,7 @@ import { formatEntry } from '../../../config/java/properties.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
 import type { GeneratedValue, MemberPaths } from '../../../config/profiles/generated-value.ts'
 import type { NewMember } from '../../../config/profiles/members.ts'
+import { PURGE_JOB_COMMENT, PURGE_JOB_REASON } from '../../../config/purge-job.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import {
@@ -62,9 +63,11 @@ export function confFiles({ release, profile, label, values, zookeeperHome }: Co
   const needsSuperuser =
     values.some(({ key }) => key === SUPER_DIGEST_KEY) &&
     values.some(({ key, value }) => key === 'reconfigEnabled' && value === 'true')
-  const settings = needsSuperuser
-    ? `${zooCfgText}\n\n# zkops-ignore: config.super-digest -- Reconfig requires it.`
-    : zooCfgText
+  const settings = [
+    zooCfgText,
+    ...(needsSuperuser ? ['# zkops-ignore: config.super-digest -- Reconfig requires it.'] : []),
+    ...(values.some(({ why }) => why === PURGE_JOB_REASON) ? [PURGE_JOB_COMMENT] : []),
+  ].join('\n\n')
   const templateValues: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'zoo.cfg': { id: label, profile, zookeeper: release.line, settings },
     'zoo.cfg.dynamic': {

@@ -9,7 +9,7 @@
  *
  * In an empty directory, the same profile, options and templates give the same bytes anywhere, unless --detect reads
  * this machine, or the inventory's members already run with files of their own (adopted.ts).
- * Only the immutable fields of a deployment and the user's zkops.yaml are kept from replaced files.
+ * Only the data directories, the immutable fields of a deployment and the user's zkops.yaml are kept from replaced files.
  */
 
 import { join } from 'node:path'
@@ -24,12 +24,13 @@ import { membership } from '../../../config/profiles/members.ts'
 import type { Release } from '../../../config/release.ts'
 import { redactConfigLines } from '../../../config/shown-lines.ts'
 import type { SavedEnsemble } from '../../../ensemble/inventory/saved.ts'
-import { type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
+import { type ChangeResult, type PlanResult, type Refusal, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { adoptedMembers } from './adopted.ts'
 import { planDeployment } from './deployment/plan.ts'
 import { repositoryFindings } from './extras/backup-jobs.ts'
 import type { ExtraRequest } from './extras/index.ts'
+import { isConfigMap } from './extras/kubernetes-secret.ts'
 import type { NewFile } from './files.ts'
 import type { FromDataOptions } from './from-data.ts'
 import type { InventoryMembers } from './from-inventory.ts'
@@ -70,6 +71,8 @@ export interface GenerateOptions extends ExtraRequest {
   readonly adopted?: ReadonlyMap<bigint, Member> | undefined
   readonly facts: GivenFacts
   readonly dataDir: string
+  /** The user has not passed --data-dir. */
+  readonly hasDefaultDataDir?: boolean
   readonly logDir: string | undefined
   readonly confDir: string
   readonly zookeeperHome: string
@@ -144,7 +147,7 @@ export function planGenerate(options: GenerateOptions): Generated {
     ...lintOutput(files, directory, inputs),
   ]
   const needsTls = options.adopted === undefined && members.some(({ line }) => line.client === null)
-  const startFailure = startRefusal(lintFindings, needsTls)
+  const startFailure = startRefusal(lintFindings, needsTls) ?? configMapRefusal(files)
   // Printed commands name one of several ensembles, because ZKOPS_ENSEMBLE or a new default would select another.
   const ensemble = wanted.hasOtherEnsembles ? wanted.inventory!.ensemble! : options.ensemble
   // If a server would reject the files, they may not contain a server list to deploy.
@@ -167,7 +170,6 @@ export function planGenerate(options: GenerateOptions): Generated {
     ...deployment.findings,
     ...defaultNameFindings(extras.files, wanted, options),
     ...repositoryFindings(options.backup),
-    ...secretFindings(secretNames),
     ...(options.output === undefined || refusal !== undefined ? [] : staleFileFindings(generation)),
   ]
   const planBase = { profile: profile.name, zookeeper: release.line, members: membership(members), facts }
@@ -196,10 +198,12 @@ export function defaultNameFindings(
   return [finding('generate.default-name', 'warning', message, { evidence: {} })]
 }
 
-function secretFindings(secretNames: ReadonlySet<string>): readonly Finding[] {
-  if (!secretNames.has(CONFIG_MAP)) return []
-  const message = `${CONFIG_MAP} contains a password or digest`
-  return [finding('generate.secret-in-configmap', 'warning', message, { evidence: {} })]
+/** The manifest remains a ConfigMap only if the user's templates have a form that zkops cannot edit. */
+function configMapRefusal(files: readonly NewFile[]): Refusal | undefined {
+  const text = files.find(({ name }) => name === CONFIG_MAP)?.text ?? ''
+  if (!isConfigMap(text) || !hasSecret(text)) return undefined
+  const why = `${CONFIG_MAP} would put a password or digest into a ConfigMap. Make it a Secret in your templates configmap.yaml and statefulset.yaml`
+  return { code: 'generate.secret-in-configmap', why, counterexample: null }
 }
 
 function draftsOf(files: readonly NewFile[], directory: string, secretNames: ReadonlySet<string>): readonly Draft[] {

@@ -3,7 +3,7 @@
 import { redactJvmFlag } from '../../../config/disclosure.ts'
 import type { ValueInputs } from '../../../config/profiles/generated-value.ts'
 import { heapExcess, memberFacts } from '../../../config/profiles/memory.ts'
-import { heapBytesOf, MAX_HEAP } from '../../../hosts/launcher/flags.ts'
+import { heapBytesOf, isSecretFlag, MAX_HEAP } from '../../../hosts/launcher/flags.ts'
 import { requestedFlags } from '../../../hosts/launcher/requested-flags.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { GenerateOptions } from './generate.ts'
@@ -21,10 +21,20 @@ export function jvmOptionsOf({
   if (expanded !== undefined) {
     throw new ZkopsError('usage', `invalid JVM flag "${redactJvmFlag(expanded)}": $ and \` are not supported`)
   }
+  const secretFlag = jvmFlags.find(isSecretFlag)
+  if (secretFlag !== undefined) throw secretFlagError(secretFlag)
   return {
     heapBytes: heapBytesOf(heapFlag) ?? undefined,
     jvmFlags: Object.values(others).flatMap((flag) => flag ?? []),
   }
+}
+
+function secretFlagError(flag: string): ZkopsError {
+  const key = /^-Dzookeeper\.([^=]+)=/.exec(flag)?.[1]
+  const message = `invalid JVM flag "${redactJvmFlag(flag)}": every user of a host could read it in the process list`
+  const hint =
+    key === undefined ? 'Put the secret into a file that only the server can read.' : `Pass --set ${key}=VALUE.`
+  return new ZkopsError('usage', message, { hint })
 }
 
 /** Throws `usage` if --heap exceeds --ram. Without --ram, only a container is limited to the memory of the profile. */

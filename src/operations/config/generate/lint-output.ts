@@ -32,11 +32,12 @@ const CUSTOM_PROVIDER = 'metrics provider class was not found'
 export function lintOutput(
   files: readonly NewFile[],
   output: string,
-  { members, release, profile }: ValueInputs,
+  { members, release, profile, hasPurgeJob }: ValueInputs,
 ): readonly Finding[] {
   const contents = new Map(files.map(({ name, text }) => [join(output, name), text]))
   const verdicts = new Map(members.map(({ id }) => memberVerdict(id, join(output, String(id)), contents, release)))
   const acceptedCodes = new Set(profile.accepts.map(({ code }) => code))
+  if (hasPurgeJob) acceptedCodes.add('config.no-autopurge')
   const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members) })
     // No login has been tried on a new ensemble, so a likely failure is a warning.
     .map(

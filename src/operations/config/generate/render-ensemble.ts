@@ -1,10 +1,12 @@
 /* Renders all files of config generate in memory: those of each member, and the extras. */
 
+import { withoutAdminLeak } from '../../../config/profiles/admin-values.ts'
 import type { NewMember } from '../../../config/profiles/members.ts'
 import { openFiles } from '../../../config/profiles/sizing.ts'
 import { valuesFor } from '../../../config/profiles/values.ts'
 import { adoptedPaths, adoptedValues } from './adopted.ts'
 import { checkClientPorts } from './client-ports.ts'
+import { withEarlierDirectories } from './earlier-directories.ts'
 import type { GeneratedMember } from './extras/extra.ts'
 import { type PreservedFields, withImmutableFields } from './extras/immutable-fields.ts'
 import { extraFiles } from './extras/index.ts'
@@ -62,14 +64,16 @@ function generateMember(
     !/^dataLogDir=/m.test(before(`${member.id}/zoo.cfg`) ?? '')
   const runningConfig = options.adopted?.get(member.id)
   if (runningConfig === undefined) {
-    const ownPaths = memberPathsOf(member, hasOneDirectory ? { ...paths, logDir: null } : paths)
+    const newPaths = memberPathsOf(member, hasOneDirectory ? { ...paths, logDir: null } : paths)
+    const ownPaths = withEarlierDirectories(newPaths, member, options, before)
     return { member, paths: ownPaths, values: valuesFor(member, ownPaths, inputs) }
   }
 
   const chosenKeys = [...inputs.set.keys()]
   if (options.superuser !== undefined) chosenKeys.push('reconfigEnabled', 'standaloneEnabled')
   const ownPaths = adoptedPaths(runningConfig, paths)
-  const values = adoptedValues(runningConfig, valuesFor(member, ownPaths, inputs), chosenKeys)
+  // The settings that the member keeps may have secrets too.
+  const values = withoutAdminLeak(adoptedValues(runningConfig, valuesFor(member, ownPaths, inputs), chosenKeys), inputs)
   const confName = runningConfig.file.match(PLAIN_FILE_NAME)?.[0]
   return { member, confName, paths: ownPaths, values }
 }

@@ -56,7 +56,8 @@ export function resolveOptions(options: GenerateOptions): ResolvedOptions {
     const hint = "Use Apache's archive, or the metrics of zkops health check --format prometheus."
     rejectExtra('prometheus', "Debian's package does not include the Prometheus metrics provider", hint)
   }
-  const inputs = { profile, release, members, facts, metrics, set: overrides, ...jvmOptionsOf(options) }
+  const hasPurgeJob = purgesByJob(options)
+  const inputs = { profile, release, members, facts, metrics, hasPurgeJob, set: overrides, ...jvmOptionsOf(options) }
   checkHeap(inputs, options.extras.includes('compose') || options.extras.includes('kubernetes'))
   return {
     inputs,
@@ -65,6 +66,17 @@ export function resolveOptions(options: GenerateOptions): ResolvedOptions {
     dedicated,
     zookeeperHome,
   }
+}
+
+/**
+ * Containers have no scheduler. --install starts the servers but installs no job, and its hosts may lack zkops, so it
+ * leaves the purge to autopurge unless --jobs names it.
+ */
+function purgesByJob({ extras, jobs, units }: GenerateOptions): boolean {
+  const hasScheduler = extras.includes('cron') || extras.includes('timer')
+  if (!hasScheduler || extras.includes('compose') || extras.includes('kubernetes')) return false
+  const isInstallation = units !== undefined
+  return jobs?.includes('purge') ?? !isInstallation
 }
 
 /** Omits the facts that are null or undefined. */

@@ -1,13 +1,13 @@
 /* Reads the membership and settings that a joiner must match from the running members. */
 
-import { isAdminOptIn } from '../../../config/admin-server.ts'
+import { isAdminOptIn, switchOf, TREE_COMMANDS } from '../../../config/admin-server.ts'
 import type { Ensemble } from '../../../config/ensemble.ts'
 import { loadMember } from '../../../config/files/load.ts'
 import { formatEntry } from '../../../config/java/properties.ts'
 import type { LiveSetting } from '../../../config/joiner/ambiguous-settings.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
 import type { Member, Setting } from '../../../config/member.ts'
-import { releaseOf } from '../../../config/release.ts'
+import { type Release, releaseOf } from '../../../config/release.ts'
 import type { FoundTarget, Target } from '../../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../../ensemble/member-command.ts'
 import { type RunningConfig, runningConfig } from '../../../ensemble/running-config.ts'
@@ -100,7 +100,7 @@ function reportedSource(
   const message = `the files have only the settings that servers report, and no superuser: ${reason}`
   const partialFinding = joinerFinding('joiner.partial', 'warning', message, { evidence: { keys } })
   return {
-    members: [memberFrom(reportedSettings, needsAdminKey)],
+    members: [memberFrom(reportedSettings, needsAdminKey, release)],
     companions: [],
     mode: undefined,
     findings: [partialFinding],
@@ -108,7 +108,12 @@ function reportedSource(
 }
 
 /** Builds a zoo.cfg from the settings that a member reports. */
-function memberFrom(settings: ReadonlyMap<string, string>, enablesAdmin: boolean): Member {
+function memberFrom(
+  settings: ReadonlyMap<string, string>,
+  enablesAdmin: boolean,
+  release: Release | undefined,
+): Member {
+  const closedCommands = release === undefined || release.minor >= 9 ? TREE_COMMANDS : []
   const directory = (key: string) => settings.get(key)?.replace(/\/version-2\/?$/, '')
   const pairs = [
     ...SHARED_SETTINGS.map((key) => [key, settings.get(key)] as const),
@@ -117,6 +122,8 @@ function memberFrom(settings: ReadonlyMap<string, string>, enablesAdmin: boolean
     // The ensemble cannot add this member unless reconfig is enabled.
     ['reconfigEnabled', 'true'] as const,
     ['admin.enableServer', enablesAdmin ? 'true' : undefined] as const,
+    // Servers do not report these keys, whose defaults hand out the tree.
+    ...closedCommands.map((command) => [switchOf(command), 'false'] as const),
   ]
   const text = pairs.map(([key, value]) => (value === undefined ? '' : `${formatEntry(key, value)}\n`)).join('')
   return loadMember(SOURCE, Buffer.from(text, 'latin1')).member

@@ -3,6 +3,7 @@
 import { loadMember } from '../../../config/files/load.ts'
 import { storesOf } from '../../../config/files/member-store.ts'
 import { type Member, numberOf, settingOf } from '../../../config/member.ts'
+import { reliesOnPurgeJob } from '../../../config/purge-job.ts'
 import { NEWEST_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import { expiryOf, startOf } from '../../../config/security/certificate.ts'
 import { findSnapshots } from '../../../datadir/data-files.ts'
@@ -164,6 +165,8 @@ async function diskInputs(
   member: Member | null,
 ): Promise<readonly ForecastInput[]> {
   const hasAutopurge = member !== null && autopurgeOf(member) !== null
+  const isPurged = hasAutopurge || (member !== null && reliesOnPurgeJob(member))
+  const purge = hasAutopurge ? 'autopurge' : 'the purge job'
   const directories = [...new Set([paths.snapshots, paths.logs])]
   const entries = (await dataEntries(paths)).filter(({ nameZxid }) => nameZxid !== null)
   return Promise.all(
@@ -179,8 +182,8 @@ async function diskInputs(
           bytes: (await diskSize(file))?.allocatedBytes ?? 0,
         })),
       )
-      const trend = hasAutopurge ? null : trendOf(cumulativeBytes(fileSizes))
-      const assumes = hasAutopurge ? 'autopurge keeps the usage constant' : 'nothing is purged'
+      const trend = isPurged ? null : trendOf(cumulativeBytes(fileSizes))
+      const assumes = isPurged ? `${purge} keeps the usage constant` : 'nothing is purged'
       return { what: 'disk', subject: directory, value: usedBytes, limit, unit: 'B', trend, assumes }
     }),
   )

@@ -128,7 +128,7 @@ function deploymentsOf(
   return [new HostDeployment({ ...inputs, target: inventoryFlags(options) }, inputs.zookeeperHome)]
 }
 
-/** The files do not record the flags of their run, so a later run without them returns to the default directories. */
+/** On hosts, only a flag or the inventory changes a directory. */
 function movedDataFindings({ output, generated }: PlanInputs): Finding[] {
   const directories = (text?: string): string | undefined =>
     text

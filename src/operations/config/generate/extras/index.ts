@@ -33,7 +33,7 @@ export const isJobOfKind = ({ name }: NewFile, kind: JobKind): boolean => JOB_FI
 /** Throws `usage` if an extra cannot be generated for these members. */
 export function extraFiles(request: ExtraRequest, inputs: ExtraInputs): readonly NewFile[] {
   const { extras, backup } = request
-  const jobs = jobFiles(request, inputs)
+  const jobs = jobFiles(request, inputs).filter((file) => inputs.hasPurgeJob || !isJobOfKind(file, 'purge'))
   const hasPods = extras.includes('kubernetes')
   const containerFiles = [
     ...(extras.includes('compose') ? compose(inputs) : []),

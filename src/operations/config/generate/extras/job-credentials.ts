@@ -6,8 +6,8 @@
 import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import { credentialFlags, type PortOptions } from '../../../../config/inventory/credentials.ts'
 import type { InventoryAdmin } from '../../../../config/inventory/inventory.ts'
+import { ZkopsError } from '../../../../support/errors.ts'
 import { homeDirectory } from '../../../../support/user.ts'
-import { warn } from '../../../../support/warn.ts'
 
 /** TLS is enabled only by a flag with a value, so empty TLS settings name the CA certificates of the system. */
 const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
@@ -69,6 +69,7 @@ function portOptions({ auth: login, tls, clientConfig }: InventoryAdmin, passwor
 
 function loginForJobs(login: InventoryAdmin['auth']): InventoryAdmin['auth'] {
   if (!login?.user || PLAIN_WORD.test(login.user)) return login
-  warn(`the jobs do not log in as "${login.user}", because that name would need quoting.`)
-  return null
+  throw new ZkopsError('usage', `the jobs cannot log in as "${login.user}": that name would need quoting`, {
+    hint: 'Generate the jobs from an inventory whose user has only letters, digits and . _ @ - in its name.',
+  })
 }

@@ -7,6 +7,7 @@ import type { GeneratedValue } from '../../../../config/profiles/generated-value
 import { memberLine, newMembers } from '../../../../config/profiles/members.ts'
 import { volumesOf } from '../../../../config/profiles/space.ts'
 import { valuesFor } from '../../../../config/profiles/values.ts'
+import { isSecretSetting } from '../../../../config/secret-settings.ts'
 import { sha256 } from '../../../../support/sha256.ts'
 import { confFiles, type NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
@@ -21,6 +22,7 @@ import {
   rejectExtra,
 } from './extra.ts'
 import { firstStartPath } from './first-start.ts'
+import { withFilesInSecret } from './kubernetes-secret.ts'
 
 /** The manifests that `kubectl apply` reads from the directory. */
 export const MANIFESTS = ['configmap', 'services', 'disruption-budget', 'network-policy', 'statefulset'] as const
@@ -50,11 +52,13 @@ export const kubernetes: MakeExtra = (inputs) => {
     )
   }
 
-  return Object.entries(manifestValues(inputs)).map(([manifest, values]) => {
+  const layout = podLayoutOf(inputs)
+  const manifests = Object.entries(manifestValues(layout, inputs)).map(([manifest, values]) => {
     const template = `kubernetes/${manifest}.yaml`
     const path = manifest === 'first-start' ? firstStartPath() : template
     return file(path, rendered(template, values))
   })
+  return layout.pod.values.some(isSecretSetting) ? withFilesInSecret(manifests, inputs.name) : manifests
 }
 
 interface PodLayout {
@@ -90,9 +94,11 @@ function configMapEntries({ ids, pod }: PodLayout, inputs: ExtraInputs): string 
 }
 
 /** The values for the template of each manifest. */
-function manifestValues(inputs: ExtraInputs): Record<Manifest, Readonly<Record<string, string | number>>> {
+function manifestValues(
+  layout: PodLayout,
+  inputs: ExtraInputs,
+): Record<Manifest, Readonly<Record<string, string | number>>> {
   const { name, paths, profile } = inputs
-  const layout = podLayoutOf(inputs)
   const { ids, ports, pod } = layout
   const files = configMapEntries(layout, inputs)
 

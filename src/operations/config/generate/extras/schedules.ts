@@ -13,7 +13,11 @@ type Values = Readonly<Record<string, string | number>>
 export const cron: MakeJobs = (inputs) => [
   ensembleCronJob('zkops-health', inputs.name, { connect: connectString(inputs) }),
   ...inputs.generated.flatMap((server, i) => [
-    memberCronJob('zkops-purge', server, { keep: keptSnapshots(server), minute: (i * STEP_MINUTES) % 60 }),
+    memberCronJob('zkops-purge', server, {
+      ...purgeSchedule(server).cron,
+      keep: keptSnapshots(server),
+      minute: (i * STEP_MINUTES) % 60,
+    }),
     memberCronJob('zkops-disk', server, {}),
   ]),
 ]
@@ -23,7 +27,12 @@ export const timer: MakeJobs = (inputs) => [
   ...inputs.generated.flatMap((server) => {
     const { dataDir, logDir } = server.paths
     return [
-      ...memberTimer('zkops-purge', server, { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(server) }),
+      ...memberTimer(
+        'zkops-purge',
+        server,
+        { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(server) },
+        purgeSchedule(server).timer,
+      ),
       ...memberTimer('zkops-disk', server, {}),
     ]
   }),
@@ -49,14 +58,25 @@ export function memberCronJob(template: string, server: GeneratedMember, values:
   )
 }
 
-function memberTimer(template: string, server: GeneratedMember, values: Values): readonly NewFile[] {
+function memberTimer(
+  template: string,
+  server: GeneratedMember,
+  values: Values,
+  schedule: Values = {},
+): readonly NewFile[] {
   const id = String(server.member.id)
   const job = jobName(template, server)
   const serviceValues = { ...values, id, user: userOf(server), ...configOf(server) }
   return [
     file(`${id}/${job}.service`, rendered(`timer/${template}.service`, serviceValues)),
-    file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id })),
+    file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id, ...schedule })),
   ]
+}
+
+/** The disks of a generated member are sized for an hourly purge. */
+function purgeSchedule({ installed }: GeneratedMember): Record<'cron' | 'timer', Values> {
+  if (installed === undefined) return { cron: { hours: '*' }, timer: { calendar: 'hourly', delay: '20min' } }
+  return { cron: { hours: 3 }, timer: { calendar: 'daily', delay: '1h' } }
 }
 
 export function keptSnapshots(server: GeneratedMember): number {

@@ -18,11 +18,11 @@ export interface ServerList extends ParsedMembership {
   readonly hasLogDir: boolean
 }
 
-/** The list in the ConfigMap, which holds zoo.cfg and the dynamic file under `data`. */
+/** The list in the ConfigMap or Secret that holds zoo.cfg and the dynamic file. */
 export function podList(read: ReadFile): ServerList | undefined {
   const manifest = parseDocument(read(CONFIG_MAP) ?? '')
   return listIn((name) => {
-    const text = manifest.getIn(['data', name])
+    const text = manifest.getIn(['data', name]) ?? manifest.getIn(['stringData', name])
     return typeof text === 'string' ? text : undefined
   })
 }
