@@ -16,7 +16,7 @@ beforeEach(() => {
   const lines = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888`)
   for (const id of [1, 2, 3]) {
     mkdirSync(join(stage, `members/${id}`), { recursive: true })
-    const text = ['dataDir=/data', 'clientPort=2181', 'initLimit=10', 'syncLimit=5', 'jute.maxbuffer=5', ...lines]
+    const text = ['dataDir=/data', 'clientPort=2181', 'initLimit=10', 'syncLimit=5', 'jute.maxbuffer=5000000', ...lines]
     writeFileSync(join(stage, `members/${id}/zoo.cfg`), `${text.join('\n')}\n`)
     writeFileSync(join(stage, `members/${id}/myid`), `${id}\n`)
   }

@@ -229,7 +229,7 @@ test.each(ASKED)('the parser of %s accepts the converted files', async (release)
   const bodies = [
     OLD,
     OLD.replace('10.0.0.1', '127.0.0.1').replaceAll(/zk\d/g, '127.0.0.1'),
-    `${OLD}electionAlg=0\nquorumListenOnAllIPs=1\nipReachableTimeout=4\njute.maxbuffer=5\nzookeeper.preAllocSize=7\n`,
+    `${OLD}electionAlg=0\nquorumListenOnAllIPs=1\nipReachableTimeout=4\njute.maxbuffer=5000000\nzookeeper.preAllocSize=7\n`,
     `${OLD}group.1=1:2\nweight.2=0\n`,
     OLD.replace('clientPort=2181\nclientPortAddress=10.0.0.1\n', 'clientPort=2181\nclientPortAddress=[::1]\n'),
     'dataDir=/d\nclientPort=2181\ncnxTimeout=4\nsyncEnabled=on\n',
