@@ -235,7 +235,7 @@ async function grantToCertificate(
   succeeded(await znode('create', '/open'))
   succeeded(await ensemble.zkops(['znode', 'export', '/open', '--output', 'open.jsonl', ...superuser]))
   expect(succeeded(await znode('import', 'open.jsonl', '--to', '/billing/a/b'))).toContain(
-    'world:anyone gets cdrwa on 2 new znodes (first: /billing/a), which is more than it has on /billing.',
+    'world:anyone gets cdrwa on the new znode /billing/a/b, which is more than it has on /billing.',
   )
 }
 

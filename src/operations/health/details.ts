@@ -42,8 +42,8 @@ export interface HealthDetails {
   readonly nextStarts?: ReadonlyMap<string, readonly Answer[]> | undefined
   /** Null unless a backup repository is configured. */
   readonly backup?: BackupFacts | null
-  /** The voters that a standalone server stores, if there are several. */
-  readonly formerVoters?: readonly number[]
+  /** The voters that a standalone server stores, if there are several. Null if they could not be read. */
+  readonly formerVoters?: readonly number[] | null
   /** The latency measurements of this run. */
   readonly measured?: Measured
   /** Only for the members that had outstanding requests. */

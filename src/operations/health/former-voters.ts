@@ -12,15 +12,16 @@ import type { DetailOptions } from './details.ts'
 const mayHaveSplitOff = (member: ObservedMember): boolean =>
   stateOf(member) === 'standalone' && !isKeeper(member) && epochOf(member.answer!.zxid ?? 0n) > 0
 
-/** The voters that a lone standalone server stores. Empty for any other target, and if they cannot be read. */
+/** The voters that a lone standalone server stores. Empty for any other target, and null if they cannot be read. */
 export async function readFormerVoters(
   members: readonly ObservedMember[],
   target: Target,
   { rules, avoidsSessions, signal }: DetailOptions,
-): Promise<readonly number[]> {
-  if (avoidsSessions || !rules.some(({ code }) => code === 'health.standalone')) return []
+): Promise<readonly number[] | null> {
+  if (!rules.some(({ code }) => code === 'health.standalone')) return []
   const [member] = members
   if (members.length !== 1 || !mayHaveSplitOff(member!)) return []
+  if (avoidsSessions) return null
   const stored = await readConfig(member!, { ...(await accessOf(target)), login: () => storedLogin(target), signal })
-  return isReadFailure(stored) ? [] : formerVoters(stored.membership)
+  return isReadFailure(stored) ? null : formerVoters(stored.membership)
 }

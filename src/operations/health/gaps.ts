@@ -24,6 +24,7 @@ const REASONS = {
   certificate: 'no certificate was received',
   rewritten: 'zoo.cfg has changed since the start, but servers with a dynamic file rewrite it themselves',
   login: 'no session could be opened to test the login',
+  stored: '/zookeeper/config could not be read; it may need a login',
   port: 'a client port is not published to this machine, or is at its connection limit',
   silent: 'not serving or not responding',
 } as const

@@ -5,6 +5,7 @@ import { locksOut } from '../../../src/change/znodes/access.ts'
 import { AccessChanges, NewAccess } from '../../../src/change/znodes/access-notes.ts'
 import { aclSummary } from '../../../src/change/znodes/acl.ts'
 import { type AclEdit, editAcl, revertEdit } from '../../../src/change/znodes/acl-edit.ts'
+import { aclAfterCopy, defaultAcl } from '../../../src/change/znodes/default-acl.ts'
 import type { Acl } from '../../../src/change/znodes/model.ts'
 import { parseAcl, subjectOrderNotes } from '../../../src/change/znodes/parse-acl.ts'
 import { aclRequest } from '../../../src/operations/znode/change/acl-input.ts'
@@ -124,4 +125,21 @@ test.each([
 test('notes an x509 identity that ends with its CN', () => {
   expect(subjectOrderNotes(parseAcl('x509:CN=a,O=b:r,x509:CN=a:r,x509:custom:r'))).toEqual([])
   expect(subjectOrderNotes(parseAcl('x509:O=b,CN=a:r'))).toEqual([expect.stringContaining('-nameopt RFC2253')])
+})
+
+test('a default ACL is that of a protected ancestor, and a copy widens none', () => {
+  const only = (id: string, perms = 31) => [{ scheme: 'digest', id, perms }]
+  const open = [{ scheme: 'world', id: 'anyone', perms: 31 }]
+  const readable = [{ scheme: 'world', id: 'anyone', perms: 1 }]
+  const ancestors = [readable, only('app:hash'), only('app:x'), undefined]
+  expect(ancestors.map((acl) => defaultAcl({ path: '/a', acl }))).toEqual([
+    open,
+    only('app:hash'),
+    undefined,
+    undefined,
+  ])
+  expect(aclAfterCopy(open, only('app:hash'))).toEqual(only('app:hash'))
+  expect(aclAfterCopy(only('app:hash'), open)).toEqual(only('app:hash'))
+  expect(aclAfterCopy(only('app:staging'), only('app:prod'))).toEqual(only('app:prod'))
+  expect(aclAfterCopy(only('app:hash'), readable)).toBeUndefined()
 })

@@ -10,7 +10,7 @@ import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { type JavaClient, javaClient, OPEN_ACL } from '../../helpers/clients/java-client.ts'
-import { type Outcome, removal, writeProxy, znodeCli } from '../../helpers/commands/znode.ts'
+import { AS_APP, type Outcome, removal, writeProxy, znodeCli } from '../../helpers/commands/znode.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -160,15 +160,18 @@ describe.each(FULL ? ['3.4.14', '3.6.4', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (
   const oldExport = async (...flags: string[]): Promise<Outcome> => {
     await exportAndDelete(...flags)
     rewriteExport((text) => text.replaceAll(/,"numChildren":\d+/g, ''))
-    return cli.execute('import', 'e.jsonl')
+    return cli.execute('import', 'e.jsonl', ...AS_APP)
   }
+  // Filling a read-only znode needs a login.
   const WAYS: Readonly<Record<string, () => Promise<Outcome>>> = {
     undo: () => cli.execute(...removal(root)).then(() => cli.execute('undo')),
-    import: () => exportAndDelete().then(() => cli.execute('import', 'e.jsonl')),
+    import: () => exportAndDelete().then(() => cli.execute('import', 'e.jsonl', ...AS_APP)),
     'import of a file without child counts': () => oldExport(),
     'import of such a file from a data directory': () => oldExport('--from', config),
     restore: () =>
-      java.delete(root).then(() => cli.execute('restore', root, '--from', config, '--at', `before delete ${root}`)),
+      java
+        .delete(root)
+        .then(() => cli.execute('restore', root, '--from', config, '--at', `before delete ${root}`, ...AS_APP)),
   }
 
   test.each(Object.keys(WAYS).map((way, seed) => [way, seed] as const))(
@@ -315,7 +318,8 @@ describe.each(FULL ? ['3.4.14', '3.6.4', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (
     const before = await java.dump(root)
     await java.delete(root)
     // The root is restored as a missing ancestor, in batches of 50 pairs.
-    const args = ['restore', `${root}/child`, '--from', config, '--at', `before delete ${root}`, '--rate', '1000']
+    const source = ['--from', config, '--at', `before delete ${root}`]
+    const args = ['restore', `${root}/child`, ...source, '--rate', '1000', ...AS_APP]
     await using proxy = await writeProxy(ports, async (n) => {
       if (n > 1) expect(Object.keys(await java.dump(root))).toEqual(['/', '/child'])
       if (n === 3) await java.sequence(root, 2)

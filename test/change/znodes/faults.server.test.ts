@@ -180,9 +180,9 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     await cli.json(['export', root, '--output', 'e.jsonl'])
     await java.delete(root)
     await using proxy = await writeProxy(ports, (n) => (n === 1 ? 'forward' : 'drop-request'))
-    const stopped = await cli.execute('import', 'e.jsonl', '--connect', proxy.address)
+    const stopped = await cli.execute('import', 'e.jsonl', ...AS_APP, '--connect', proxy.address)
     expect(stopped).toMatchObject({ exitCode: 6, outcome: 'stopped' })
-    expect(await cli.execute('import', 'e.jsonl')).toMatchObject({ ...DONE, id: stopped.id })
+    expect(await cli.execute('import', 'e.jsonl', ...AS_APP)).toMatchObject({ ...DONE, id: stopped.id })
     expect(await java.dump(root)).toEqual(before)
   })
 

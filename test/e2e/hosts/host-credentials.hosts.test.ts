@@ -42,9 +42,8 @@ async function checkTerminal(member: Shell, operator: Shell): Promise<void> {
   expect(await member.type('ZKOPS_HOST_CREDENTIALS=1 zkops get /private')).toContain('value')
   const shell = "printf 'addauth digest a:b\\nwhoami\\nget /private\\n' | zkops shell"
   expect(await member.type(atTerminal(shell))).toMatch(/sasl:ops.*value/s)
-  expect(await member.type(atTerminal('zkops create /private/open x -y'))).toMatch(
-    /world:anyone gets cdrwa .* more than it has on \/private/,
-  )
+  expect(await member.type(atTerminal('zkops create /private/closed x -y'))).toContain('ACL of a protected ancestor')
+  await member.type('zkops get /private/closed', 3)
 
   const deniedLines = [
     'create /private/new x --dry-run',

@@ -354,10 +354,10 @@ test('cp makes exact copies through a directory and to another connection, and e
   expect(existsSync(join(cwd, 'files'))).toBe(false)
 })
 
-test('an upload below a protected znode leads to --acl, which only new znodes get', async () => {
+test('only the new znodes of an upload get --acl', async () => {
   await type('zkops create /guarded --acl world:anyone:crw -y && mkdir -p upload/sub && echo a >upload/sub/a')
-  expect(await type('zkops cp upload /guarded --dry-run')).toContain('pass --acl')
-  await type('zkops cp upload /guarded --acl world:anyone:r -y')
+  expect(await type('zkops cp upload /guarded --acl world:anyone:r -y', 5)).toContain('--auth-user')
+  await type('ZKOPS_PASSWORD=any zkops cp upload /guarded --acl world:anyone:r --auth-user any -y')
   const acls = await type('for path in /guarded /guarded/sub /guarded/sub/a; do zkops getAcl $path; done')
   expect(acls.match(/world:anyone:\w+/g)).toEqual(['world:anyone:crw', 'world:anyone:r', 'world:anyone:r'])
   await type('zkops cp /guarded /second --acl world:anyone:r -y', 2)

@@ -41,6 +41,7 @@ export interface RuleCase {
   readonly certificates?: HealthDetails['certificates']
   readonly clients?: Readonly<Record<string, TopClient>>
   readonly data?: HealthDetails['data']
+  readonly formerVoters?: HealthDetails['formerVoters']
   readonly backup?: HealthDetails['backup']
   readonly measured?: HealthDetails['measured']
   readonly progress?: HealthDetails['progress']
@@ -265,6 +266,15 @@ export const RULE_CASES: readonly RuleCase[] = [
     members: { 1: { answer: { state: 'standalone' } }, 2: { gone: true }, 3: { gone: true } },
     membership: null,
     before: { voters: 3 },
+  },
+  {
+    code: 'health.standalone',
+    severity: 'error',
+    members: { 1: { answer: { state: 'standalone' } }, 2: { gone: true }, 3: { gone: true } },
+    membership: null,
+    before: null,
+    expected: { ensemble: false },
+    formerVoters: [1, 2, 3],
   },
   {
     code: 'health.standalone',

@@ -120,6 +120,7 @@ export function findings(one: Partial<RuleCase>) {
     ...looked,
     hostFailures,
     progress: one.progress,
+    formerVoters: one.formerVoters,
     clockOriginMs: one.clockJumpMs,
     clientPorts: one.clientPorts,
   })

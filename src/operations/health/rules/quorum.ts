@@ -231,13 +231,16 @@ export const QUORUM_RULES: readonly Rule[] = [
       'The server mode, and the expected number of members or the voters in its /zookeeper/config. After a deliberate shrink, skip this rule, or clear that list with a backup and "zkops backup restore".',
     remedy: ({ askDiagnose }) => `${SET_ASIDE} ${askDiagnose}`,
     source: 'ZooKeeperServerMain is started when there is at most one server.N entry',
-    needs: knownRoles,
+    needs: allOf(
+      knownRoles,
+      ensembleNeed('stored', ({ formerVoters }) => formerVoters !== null),
+    ),
     expectedInMaintenance: false,
-    *check(member, { expected, members, membership, before, formerVoters = [] }) {
+    *check(member, { expected, members, membership, before, formerVoters }) {
       const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
       const wasEnsemble = (before?.voters ?? 0) > 1
       if (stateOf(member) !== 'standalone') return
-      if (formerVoters.length > 0 && !expectsEnsemble) {
+      if (formerVoters?.length && !expectsEnsemble) {
         const message = splitOffText('the server', formerVoters)
         return yield { severity: 'error', message, evidence: { expected: formerVoters.length } }
       }
