@@ -22,6 +22,12 @@ export function loggedByMajority(positions: readonly Position[]): bigint[] {
   return positions.map(({ zxid }) => zxid).filter(isLoggedByHalf)
 }
 
+/** Whether too few members were backed up in the epoch of `zxid` to confirm any write. False without any position. */
+export function isMinorityBackedUp(positions: readonly Position[], zxid: bigint): boolean {
+  const epochPositions = positions.filter((position) => epochOf(position.zxid) === epochOf(zxid))
+  return epochPositions.length > 0 && countMembers(epochPositions) < countVoters(epochPositions) / 2
+}
+
 function countMembers(positions: readonly Position[]): number {
   return new Set(positions.map(memberOf)).size
 }

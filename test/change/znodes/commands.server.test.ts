@@ -42,6 +42,30 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
   const restore = (path: string, at: string, ...more: string[]) =>
     cli.execute('restore', path, '--from', ensemble.status.servers[0]!.config, '--at', at, ...more)
 
+  once('restore and rm stop at a time whose zone decides what they change', async () => {
+    await java.create(root, 'good')
+    await sleep(5)
+    const localTime = new Date(Date.now() + 8 * 3_600_000).toISOString().replace('Z', '')
+    await sleep(5)
+    await java.set(root, 'spoiled')
+    const spoiled = await java.dump(root)
+    const inShanghai = (...args: string[]) => cli.json([...args, '--execute'], { env: { TZ: 'Asia/Shanghai' } })
+    const ambiguous = { exitCode: 2, error: { code: 'usage.ambiguous-time' } }
+    const restoring = ['restore', root, '--from', ensemble.status.servers[0]!.config, '--at', localTime]
+
+    expect(await inShanghai(...restoring)).toMatchObject(ambiguous)
+    expect(await inShanghai(...removal(root), '--older-than', localTime)).toMatchObject(ambiguous)
+    expect(await java.dump(root)).toEqual(spoiled)
+    expect(await inShanghai(...restoring, '--time-zone', 'local')).toMatchObject(DONE)
+    expect((await cli.text(['get', root])).stdout).toMatch(/^good/)
+  })
+
+  once('a download is private, also if anyone may read the znode', async () => {
+    await java.create(root, 'value')
+    expect(await cli.execute('cp', root, './copy')).toMatchObject(DONE)
+    expect(statSync(join(directory, 'copy')).mode & 0o777).toBe(0o600)
+  })
+
   test('restore uses files that end before the requested time only if the subtree was unchanged until then', async () => {
     const { dataDir, logDir } = ensemble.status.servers[0]!
     const changesBefore: Record<string, (path: string) => Promise<unknown>> = {

@@ -20,9 +20,12 @@ export function writeZnodes(connect: string, parent: string, count: number): Pro
   })
 }
 
-/** Copies the files of all servers into `directory`. The result stops the servers, puts the copies back, and starts them. */
-export function copyVolumes(ensemble: TestEnsemble, directory: string): () => Promise<void> {
-  const { servers } = ensemble.status
+/**
+ * Copies the files of these servers, or of all, into `directory`. The result stops all servers, puts the copies back,
+ * and starts these servers.
+ */
+export function copyVolumes(ensemble: TestEnsemble, directory: string, ...ids: number[]): () => Promise<void> {
+  const servers = ensemble.status.servers.filter(({ id }) => ids.length === 0 || ids.includes(id))
   const directories = [...new Set(servers.flatMap(({ dataDir, logDir }) => [dataDir, logDir]))].map((one) =>
     join(one, 'version-2'),
   )
@@ -33,6 +36,6 @@ export function copyVolumes(ensemble: TestEnsemble, directory: string): () => Pr
       rmSync(dir, { recursive: true })
       cpSync(join(directory, String(i)), dir, { recursive: true })
     }
-    await ensemble.start()
+    await ensemble.start(...ids)
   }
 }

@@ -91,6 +91,31 @@ describe.each(FULL ? ['3.8.6', '3.5.10'] : ['3.8.6'])('ZooKeeper %s', { timeout:
     await ensemble.resume(follower.id)
   })
 
+  test('the writes that a rollback took from the only backed-up member are reported, and do not expire', async () => {
+    const root = scratchDirectory()
+    const repo = join(root, 'repo')
+    await using ensemble = await startEnsemble({ zookeeper, properties: { snapCount: 20, preAllocSize: 16 } })
+    const { connect, status } = ensemble
+    const { config, clientPort } = status.servers.find(({ id }) => id === 3)!
+    await writeZnodes(connect, '/base', 1)
+    const rollBack = copyVolumes(ensemble, join(root, 'copies'), 1, 2)
+    // Too few for a snapshot, which would confirm them.
+    const lost = await writeZnodes(`127.0.0.1:${clientPort}`, '/lost', 1)
+    await create(repo, config)
+
+    await rollBack()
+    await ensemble.start(3)
+    await writeZnodes(`127.0.0.1:${clientPort}`, '/new', 60)
+    await create(repo, config)
+    expect((await backupHealth(connect, repo, '26h')).findings).toMatchObject([{ evidence: { undecided: true } }])
+    await backup('expire', repo, '--keep-for', '1ms', '--execute')
+    const restore = ['--at', hex(lost.zxid), '--accept-loss', '--output', join(root, 'out'), '--dry-run']
+    expect(await backup('restore', repo, ...restore)).toMatchObject({ exitCode: 0 })
+
+    await backup('expire', repo, '--retire-timeline', '1', '--execute')
+    expect((await backupHealth(connect, repo, '26h')).findings).toEqual([])
+  })
+
   test.runIf(FULL)('an archiver detects reused zxids, and a restore has the settings that the tree needs', async () => {
     const root = scratchDirectory()
     const repo = join(root, 'repo')

@@ -1,5 +1,6 @@
 /* What backups, expiries and purges do without any flag, when going ahead would lose writes. */
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { backupStatus } from '../../../src/backup/status.ts'
@@ -7,6 +8,7 @@ import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { type CliResult, zkopsProcess } from '../../helpers/cli/run.ts'
 import { hex, writeMember, writes, zxid } from '../../helpers/commands/backup.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { ExecMember } from '../../helpers/mocks/exec-member.ts'
 
 /** A directory in which commands run. */
 function site(): { readonly root: string; run(line: string): Promise<CliResult> } {
@@ -45,11 +47,26 @@ describe('writes that a rollback may have lost', () => {
     expect(await run('snapshot ls repo')).toMatchObject({ stdout: expect.stringContaining(hex(zxid(2, 8))) })
   })
 
-  test('are settled by the backup of a member that has both epochs', async () => {
+  test('stay reported if another member shows that the ensemble continued without them', async () => {
     const { root, run, unretired } = await rolledBack()
     writeMember(join(root, 'zk1'), { logs: [kept, writes(2, 1, 8)] })
     await run('backup create zk1 --repo repo')
-    expect(await unretired()).toBeUndefined()
+    expect(await unretired()).toMatchObject([{ toZxid: zxid(1, 25) }])
+  })
+
+  test('are settled if another member shows that the ensemble kept them', async () => {
+    const { root, run } = site()
+    const repo = join(root, 'repo')
+    const all = [...kept, ...lost]
+    await run(`backup create ${writeMember(join(root, 'zk3'), { logs: [kept] })} --repo repo`)
+    writeMember(join(root, 'zk3'), {
+      logs: [writes(2, 6, 8)],
+      snapshots: [[zxid(2, 5), [...kept.slice(0, 2), ...later]]],
+    })
+    await run('backup create zk3 --repo repo')
+    expect(await backupStatus({ repo })).toHaveProperty('abandoned')
+    await run(`backup create ${writeMember(join(root, 'zk1'), { logs: [all, writes(2, 1, 8)] })} --repo repo`)
+    expect(await backupStatus({ repo })).not.toHaveProperty('abandoned')
   })
 })
 
@@ -108,23 +125,24 @@ describe('a source on another host', () => {
 })
 
 test("a purge keeps the logs that the inventory's repository has not read", async () => {
-  const { root, run } = site()
-  const [first, second] = [writes(0, 1, 5), writes(0, 6, 10)]
-  const dataDir = writeMember(join(root, 'data'), { logs: [first] })
-  await run('backup create data --repo repo')
-  writeMember(dataDir, { logs: [first, second, writes(0, 11, 12)], snapshots: [[11n, writes(0, 1, 11)]] })
-  const servers = [{ id: 1, host: '127.0.0.1', dataDir, ports: { client: 1, admin: null } }]
-  const backup = { repo: join(root, 'repo') }
-  writeFileSync(join(root, 'zkops.yaml'), JSON.stringify({ ensembles: { test: { servers, backup } } }))
-  const PURGE = 'data purge --inventory zkops.yaml --member 1 --keep 1'
+  using member = new ExecMember()
+  const { root, dataDir, config, inventory } = member
+  writeFileSync(config, readFileSync(config, 'utf8').replace(/^dataLogDir=.*\n/m, ''))
+  appendFileSync(inventory, `    backup: {repo: ${root}/repo}\n`)
+  const [first, second] = [writes(1, 1, 5), writes(1, 6, 10)]
+  writeMember(dataDir, { logs: [first] })
+  await zkopsInProcess(['backup', 'create', config, '--repo', 'repo'], root)
+  writeMember(dataDir, { logs: [first, second, writes(1, 11, 12)], snapshots: [[zxid(1, 11), writes(1, 1, 11)]] })
+  const purge = (...flags: string[]): Promise<CliResult> => member.run(['data', 'purge', '--keep', '1', ...flags])
+  const unreadLog = join(dataDir, 'version-2/log.100000006')
 
-  const refused = await run(`${PURGE} --execute`)
-  expect(refused).toMatchObject({ exitCode: 5, stdout: expect.stringContaining('refused.unsaved') })
-  expect(existsSync(join(dataDir, 'version-2/log.6'))).toBe(true)
-  expect(await run(`${PURGE} --accept unsaved --dry-run`)).toMatchObject({ exitCode: 0 })
+  const refused = await purge('--execute')
+  expect(refused, refused.stderr).toMatchObject({ exitCode: 5, stdout: expect.stringContaining('refused.unsaved') })
+  expect(existsSync(unreadLog)).toBe(true)
+  expect(await purge('--accept', 'unsaved', '--dry-run')).toMatchObject({ exitCode: 0 })
 
   const [, create] = /"zkops (backup create[^"]*)"/.exec(refused.stdout)!
-  expect(await run(create!)).toMatchObject({ exitCode: 0 })
-  expect(await run(`${PURGE} --execute`)).toMatchObject({ exitCode: 0 })
-  expect(existsSync(join(dataDir, 'version-2/log.6'))).toBe(false)
+  expect(await zkopsProcess(create!.split(' '), { cwd: root })).toMatchObject({ exitCode: 0 })
+  expect(await purge('--execute')).toMatchObject({ exitCode: 0 })
+  expect(existsSync(unreadLog)).toBe(false)
 })
