@@ -12,8 +12,9 @@ export const OTHER_FINDINGS = {
   },
   'config.newer-release': {
     summary: 'A release that zkops does not know was treated as the newest known one.',
-    cause: 'The release line is newer than this version of zkops. Its settings and behavior may differ.',
-    evidence: 'The release, and the release line whose rules were applied.',
+    cause:
+      'The release is newer than this version of zkops. Its settings and behavior may differ, and its vulnerabilities are unknown.',
+    evidence: 'The release, and the release or release line whose rules were applied.',
     remedy: 'Use a version of zkops that supports this release before you change files or settings.',
     source: 'zkops help configurations',
   },

@@ -4,8 +4,10 @@ import { versionOf } from '../support/version.ts'
 import { isReadBy, keySpec } from './keys/table.ts'
 import type { Member } from './member.ts'
 import {
+  assumedFor,
   DEFAULT_RELEASE_LINE,
   isNewerLine,
+  isNewerThanKnown,
   isSince,
   NEWEST_RELEASE_LINE,
   type Release,
@@ -13,6 +15,7 @@ import {
   releaseRanges,
   releasesIn,
 } from './release.ts'
+import { VULNERABILITIES_UNKNOWN } from './release-faults.ts'
 
 export interface AssumedRelease {
   /** The release whose rules apply. */
@@ -21,15 +24,15 @@ export interface AssumedRelease {
   readonly findings: readonly Finding[]
 }
 
-/** Replaces a release that is newer than all known ones with the newest known release line. */
+/** Reports a release that is newer than the known ones. The newest known line replaces an unknown one. */
 export function assumeRelease(version: string | undefined): AssumedRelease {
-  if (version === undefined || !isNewerLine(version)) return { zookeeper: version, findings: [] }
+  if (version === undefined || !isNewerThanKnown(version)) return { zookeeper: version, findings: [] }
   const { name } = versionOf(version)!
-  const message = `ZooKeeper ${name} is newer than the releases that zkops knows, and was treated as ${NEWEST_RELEASE_LINE}`
+  const assumed = assumedFor(version)
+  const message = `ZooKeeper ${name} is newer than the releases that zkops knows, and was treated as ${assumed}; ${VULNERABILITIES_UNKNOWN}`
   const remedy = 'Use a version of zkops that supports this release before you change files or settings.'
-  const evidence = { release: name, assumed: NEWEST_RELEASE_LINE }
-  const finding = makeFinding('config.newer-release', 'info', message, { evidence, remedy })
-  return { zookeeper: NEWEST_RELEASE_LINE, findings: [finding] }
+  const finding = makeFinding('config.newer-release', 'info', message, { evidence: { release: name, assumed }, remedy })
+  return { zookeeper: isNewerLine(version) ? assumed : version, findings: [finding] }
 }
 
 /** Selects the newest release line if a file has a key that was introduced after the default release line. */

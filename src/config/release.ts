@@ -3,7 +3,7 @@ import { ZkopsError } from '../support/errors.ts'
 import { compareVersions, versionOf } from '../support/version.ts'
 
 /** The known release lines, oldest first, with the newest patch release of each. */
-const NEWEST_PATCH = { '3.4': 14, '3.5': 10, '3.6': 4, '3.7': 2, '3.8': 7, '3.9': 7, '3.10': 0 } as const
+const NEWEST_PATCH = { '3.4': 14, '3.5': 10, '3.6': 4, '3.7': 2, '3.8': 8, '3.9': 7, '3.10': 0 } as const
 
 export type ReleaseLine = keyof typeof NEWEST_PATCH
 
@@ -17,7 +17,7 @@ export const DEFAULT_RELEASE_LINE: ReleaseLine = '3.9'
 /** The supported range, formatted for messages. */
 export const KNOWN_RELEASES: string = `${RELEASE_LINES[0]} to ${NEWEST_RELEASE_LINE}`
 
-/** Returns the newest release of a release line, such as `3.8.7` for `3.8`. */
+/** Returns the newest release of a release line, such as `3.8.8` for `3.8`. */
 export function newestOf(line: ReleaseLine): string {
   return `${line}.${NEWEST_PATCH[line]}`
 }
@@ -66,6 +66,18 @@ export function releaseRanges(releases: readonly Release[]): string {
 export function isNewerLine(text: string): boolean {
   const version = versionOf(text)
   return version !== undefined && compareVersions(version, versionOf(NEWEST_RELEASE_LINE)!) > 0
+}
+
+/** Whether a version is in a newer release line, or is a later patch release, than those that zkops knows. */
+export function isNewerThanKnown(text: string): boolean {
+  const release = releaseOf(text)
+  return release === undefined ? isNewerLine(text) : release.patch > NEWEST_PATCH[release.line]
+}
+
+/** The release or release line whose rules apply to a version that is newer than the known ones. */
+export function assumedFor(text: string): string {
+  const line = releaseOf(text)?.line
+  return line === undefined ? NEWEST_RELEASE_LINE : newestOf(line)
 }
 
 /** Like `releaseOf`, but maps a newer release line to the newest known one. Callers report that assumption. */

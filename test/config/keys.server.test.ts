@@ -9,7 +9,7 @@ import { DEPENDENCY_PLUGIN } from '../../src/sandbox/install.ts'
 import { findMaven } from '../../src/sandbox/programs.ts'
 import { run } from '../helpers/cli/run.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
-import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
+import { PUBLISHED_RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
 
 /** Read by the provider, which is not in the server's jar, or put together at run time. */
 const ELSEWHERE = /^metricsProvider\.(?!className)|^(server|group|weight)\.N$|^ssl\.|^java\.security/
@@ -23,7 +23,10 @@ const OTHER_USE = new Set([
   'commitLogCount',
 ])
 
-describe.each((FULL ? RELEASES : (['3.9.7', '3.10.0'] as const)).map((release) => [release] as const))(
+/** zkops does not model the keys of pre-releases. */
+const STABLE_RELEASES = PUBLISHED_RELEASES.filter((version) => !version.includes('-'))
+
+describe.each((FULL ? STABLE_RELEASES : (['3.9.7', '3.10.0'] as const)).map((release) => [release] as const))(
   '%s',
   (release) => {
     test('has exactly the keys in the table', async () => {

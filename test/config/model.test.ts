@@ -121,7 +121,7 @@ test.each([
 })
 
 test('releases', () => {
-  expect(releaseOf('3.8')).toMatchObject({ line: '3.8', patch: 7 })
+  expect(releaseOf('3.8')).toMatchObject({ line: '3.8', patch: 8 })
   expect(releaseOf('3.8.0')).toMatchObject({ line: '3.8', patch: 0 })
   for (const name of ['3.3', '3.11', '3', '4.0', '3.8.y', '']) expect(releaseOf(name)).toBeUndefined()
   const since = (name: string, first: string) => isSince(releaseOf(name)!, first)

@@ -282,6 +282,7 @@ export const RULE_CASES: readonly RuleCase[] = [
   {
     code: 'hostname-verification',
     release: '3.9.5',
+    also: ['release-cve'],
     all: [...STORES, ...ASYNC, 'sslQuorum=true', 'ssl.quorum.hostnameVerification=true'],
   },
   { code: 'inline-password', all: ['ssl.keyStore.password=secret', 'admin.enableServer=false'] },

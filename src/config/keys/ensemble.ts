@@ -123,7 +123,7 @@ const PASSED_KEYS = keySpecs('passed', 'Leader, QuorumPeer, LearnerHandler, Obse
     'Time after which a snapshot transfer no longer counts towards the limit.',
     { until: '3.5' },
   ],
-  ['tcpKeepAlive', 'boolean', 'false', '3.4.13 3.5.4', 'Enables TCP keep-alive on election connections.'],
+  ['tcpKeepAlive', 'boolean', 'false', '3.4.11 3.5.4', 'Enables TCP keep-alive on election connections.'],
   [
     'kerberos.canonicalizeHostNames',
     'boolean',

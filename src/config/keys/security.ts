@@ -31,7 +31,13 @@ const PASSED_KEYS = keySpecs(
     ['letAnySaslUserDoX', 'text', null, '3.5.0', 'A SASL id that matches any other SASL id in ACLs.'],
     ['kerberos.removeHostFromPrincipal', 'boolean', 'false', '3.4.0', 'Removes the host from Kerberos principals.'],
     ['kerberos.removeRealmFromPrincipal', 'boolean', 'false', '3.4.0', 'Removes the realm from Kerberos principals.'],
-    ['kerberos.minReLoginTimeMs', 'int ms', '60000', '3.5.5', 'Minimum interval between Kerberos logins.'],
+    [
+      'kerberos.minReLoginTimeMs',
+      'int ms',
+      '60000',
+      '3.5.10 3.6.4 3.7.1 3.8.1',
+      'Minimum interval between Kerberos logins.',
+    ],
     [
       'kerberos.shutdownTimeoutMs',
       'long ms',
@@ -42,7 +48,7 @@ const PASSED_KEYS = keySpecs(
     ['security.auth_to_local', 'text', null, '3.4.0', 'Rules that map principals.'],
     ['requireKerberosConfig', 'boolean', 'false', '3.4.0', 'Refuses to run without a Kerberos configuration.'],
     ['kinit', 'path', '/usr/bin/kinit', '3.4.0', 'The kinit program.'],
-    ['server.principal', 'text', null, '3.5.0', 'Kerberos principal of servers, for clients.'],
+    ['server.principal', 'text', null, '3.5.7', 'Kerberos principal of servers, for clients.'],
     ['server.realm', 'text', null, '3.4.0', 'Kerberos realm of servers, for clients.'],
     ['sasl.serverconfig', 'text', 'Server', '3.4.0', 'JAAS section of servers.'],
     [
@@ -97,7 +103,7 @@ function tlsKeys(prefix: string, connections: string, since: string): readonly K
     ],
     ['enabledProtocols', 'list', null, '3.5.5', 'The enabled protocols.'],
     ['ciphersuites', 'list', null, '3.5.5', 'The cipher suites.'],
-    ['context.supplier.class', 'class', null, '3.5.5 3.6.0', 'Class that supplies the TLS context.'],
+    ['context.supplier.class', 'class', null, '3.6.0', 'Class that supplies the TLS context.'],
     ['hostnameVerification', 'boolean', 'true', '3.5.5', 'Verifies the host name in certificates.'],
     [
       'clientHostnameVerification',

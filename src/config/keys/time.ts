@@ -70,7 +70,7 @@ const PASSED_KEYS = keySpecs('passed', 'QuorumCnxManager, FastLeaderElection, Le
     'ipReachableTimeout',
     'int ms',
     '0',
-    '3.4.0',
+    '3.4.11',
     'If a name has several addresses, the first that responds within this time is used.',
     { until: '3.4' },
   ],

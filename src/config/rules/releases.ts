@@ -2,7 +2,7 @@
 
 import { isOn } from '../member.ts'
 import { hasBehavior } from '../patch-releases.ts'
-import { dataLossOf, diffRaceOf, vulnerabilitiesOf } from '../release-faults.ts'
+import { dataLossOf, diffRaceOf, VULNERABILITIES_DATE, vulnerabilitiesOf } from '../release-faults.ts'
 import { filesRule, memberRule, type Rule } from './rule.ts'
 
 export const RELEASE_RULES: readonly Rule[] = [
@@ -42,15 +42,15 @@ export const RELEASE_RULES: readonly Rule[] = [
     cause: 'The release predates the fixes.',
     evidence: 'The CVEs.',
     remedy: 'Upgrade to the latest release of this or a newer release line.',
-    source: 'the ZooKeeper security page',
+    source: `the ZooKeeper security page of ${VULNERABILITIES_DATE}`,
     *check({ members: [member], release, exactRelease }) {
       if (member === undefined || !exactRelease) return
       const vulnerabilities = vulnerabilitiesOf(release)
       if (vulnerabilities.length > 0) {
         yield {
           member,
-          message: `${release.name}: ${vulnerabilities.join('; ')}`,
-          evidence: { known: vulnerabilities },
+          message: `${release.name}: ${vulnerabilities.join('; ')} (as of ${VULNERABILITIES_DATE})`,
+          evidence: { known: vulnerabilities, asOf: VULNERABILITIES_DATE },
         }
       }
     },

@@ -131,7 +131,7 @@ export const TLS_RULES: readonly Rule[] = [
     code: 'config.hostname-verification',
     level: 'MEDIUM',
     summary: 'The host name in certificates is not checked.',
-    cause: 'hostnameVerification is false. Before 3.9.6, fips-mode also disables it for the quorum.',
+    cause: 'hostnameVerification is false. Before 3.8.7 and 3.9.6, fips-mode also disables it for the quorum.',
     evidence: 'The setting.',
     remedy: 'Set hostnameVerification to true, and fips-mode=false if ZooKeeper itself should verify host names.',
     source: 'ZKTrustManager, X509Util',

@@ -4,7 +4,7 @@ import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { isTrue } from '../java/values.ts'
 import { type Behavior, hasBehavior, LOSES_DATA } from '../patch-releases.ts'
-import { isSince, type Release, releaseRanges, releasesIn } from '../release.ts'
+import { type Release, releaseRanges, releasesIn } from '../release.ts'
 import { upgradeFinding } from './findings.ts'
 import { type LookUp, settingChanges } from './settings.ts'
 
@@ -71,10 +71,10 @@ function* knownBugs(to: Release): Generator<Finding> {
   if (!hasBehavior(to, 'syncsDiffSafely')) {
     yield bugWarning('{to} can lose transactions when a member syncs by DIFF (ZOOKEEPER-4785: fixed in 3.8.5, 3.9.2)')
   }
-  if (!isSince(to, '3.5.10 3.6.3')) {
+  if (!hasBehavior(to, 'discardsPartialSync')) {
     yield bugWarning('in {to}, members can diverge after an interrupted sync (ZOOKEEPER-3642: fixed in 3.5.10, 3.6.3)')
   }
-  if (!isSince(to, '3.5.7')) {
+  if (!hasBehavior(to, 'survivesFullLogDisk')) {
     yield bugWarning('{to} can lose data if the transaction log disk is full (ZOOKEEPER-3701: fixed in 3.5.7, 3.6.0)')
   }
 }

@@ -60,10 +60,11 @@ export const CHECK_FINDINGS = {
     source: 'BinaryInputArchive.checkLength, "Unreasonable length"; ZOOKEEPER-4306',
   },
   'data.root-quota': {
-    summary: 'A quota is set on the root znode, which stops servers before 3.9.7.',
+    summary: 'A quota is set on the root znode, which stops servers before 3.8.8 and 3.9.7.',
     cause: 'A client created /zookeeper/quota/zookeeper_limits directly. The setquota command refuses the root.',
     evidence: 'The transaction that created the znode.',
-    remedy: 'Start the server with 3.9.7 or later and delete the znode. For other repairs, run zkops data doctor.',
+    remedy:
+      'Start the server with 3.8.8, 3.9.7 or later, and delete the znode. For other repairs, run zkops data doctor.',
     source: 'DataTree.createNode, PathTrie.addPath, "Invalid path"',
   },
 } satisfies FindingCatalogue

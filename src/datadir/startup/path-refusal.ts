@@ -63,7 +63,7 @@ function pathException(path: Text): string | undefined {
   return path.includes(SLASH) ? undefined : 'java.lang.StringIndexOutOfBoundsException'
 }
 
-/** A quota on the root znode. Before 3.9.7, PathTrie.addPath rejects its empty path and ends the replay. */
+/** A quota on the root znode. Before 3.8.8 and 3.9.7, PathTrie.addPath rejects its empty path and ends the replay. */
 export const ROOT_QUOTA = '/zookeeper/quota/zookeeper_limits'
 
 /** Returns a refusal if a transaction of the batch, which has been applied, created the quota. */
@@ -82,6 +82,7 @@ export function rootQuotaRefusal(tree: Tree, batch: RecordBatch, from: bigint, {
 /** This finding also prevents the doctor from assuming that earlier releases start in the same way. */
 export function rootQuotaFindings({ tree, refusal }: Start, { ignoresRootQuota }: LoaderSettings): readonly Finding[] {
   if (refusal !== null || !ignoresRootQuota || tree.lookup(ROOT_QUOTA) === undefined) return []
-  const message = 'a quota is set on the root znode: this release ignores it, but releases before 3.9.7 do not start'
+  const message =
+    'a quota is set on the root znode: this release ignores it, but releases before 3.8.8 and 3.9.7 do not start'
   return [{ ...dataFinding('data.root-quota', 'info', message, { path: ROOT_QUOTA }), remedy: `Delete ${ROOT_QUOTA}.` }]
 }

@@ -117,7 +117,7 @@ export const SNAPSHOT_FINDINGS = {
     cause: 'The znode /zookeeper/quota/zookeeper_limits exists.',
     evidence: 'The quota znode.',
     remedy:
-      'Use a snapshot from before the quota was set, or let the member resync. Servers before 3.9.7 refuse to start with this snapshot.',
+      'Use a snapshot from before the quota was set, or let the member resync. Servers before 3.8.8 and 3.9.7 refuse to start with this snapshot.',
     source: 'PathTrie.addPath rejects an empty path (IllegalArgumentException)',
   },
   'snapshot.digest-mismatch': {

@@ -99,7 +99,7 @@ function znodesPhrase({ count }: Occurrences, singular: string, plural: string):
 }
 
 function rootQuotaFinding(file: string, where: NodeLocation): Finding {
-  const message = 'a quota is set on the root znode: servers before 3.9.7 refuse to start'
+  const message = 'a quota is set on the root znode: servers before 3.8.8 and 3.9.7 refuse to start'
   const remedy = `A snapshot from before the quota was set does not have this fault. ${ASK_DOCTOR}`
   return makeFinding('snapshot.root-quota', 'warning', message, { file, ...where, remedy })
 }

@@ -48,7 +48,7 @@ export interface ServerFacts {
   readonly overLimit: number
   /** The number of znodes whose parent is not earlier in the file. */
   readonly orphans: number
-  /** Whether the root has a quota, which makes PathTrie.addPath throw before 3.9.7. */
+  /** Whether the root has a quota, which makes PathTrie.addPath throw before 3.8.8 and 3.9.7. */
   readonly rootQuota: boolean
   readonly reads?: ReadBlocks
 }

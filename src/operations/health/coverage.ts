@@ -3,6 +3,7 @@
  * found no fault.
  */
 
+import { isNewerThanKnown } from '../../config/release.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { type Gap, isUnresponsive, type Reason, whyNotFromAdmin, whyUnreported } from './gaps.ts'
@@ -124,6 +125,10 @@ export const knownVoters = ensembleNeed(
   ({ moreVoters, expected }) => !moreVoters || expected.singleMember,
 )
 export const knownVersions = memberNeed(whyUnreported, ({ answer }) => answer?.version != null)
+export const knownReleases = allOf(
+  knownVersions,
+  memberNeed('newer', ({ answer }) => !isNewerThanKnown(answer?.version ?? '')),
+)
 export const treeAndHeapSize = allOf(adminReports('heap_max'), reports('approximate_data_size', 'znode_count'))
 export const configAndStartTime = onHost(({ config, startedAtMs }) => config !== null && startedAtMs !== null)
 

@@ -18,6 +18,7 @@ const REASONS = {
   admin: 'not reported; needs the AdminServer',
   slow: 'not reported; the AdminServer did not answer in time',
   unreported: 'not reported by this release or metrics provider, or not yet',
+  newer: 'the release is newer than those that zkops knows',
   membership: 'not all voters are known and reachable',
   unused: 'not used with these flags and settings',
   session: 'requests are outstanding, and no session could be timed',

@@ -30,7 +30,7 @@ export const SERVER_ERRORS = errorCatalogue(SHARED, {
   },
   'server.bad-arguments': {
     summary: 'The request has invalid arguments.',
-    cause: 'A path, version or server entry is invalid. Since 3.9.7, a multiRead may also exceed a limit.',
+    cause: 'A path, version or server entry is invalid. Since 3.8.8 and 3.9.7, a multiRead may also exceed a limit.',
     remedy:
       'Correct the value that the message names. Split a multiRead, or raise multiRead.maxOps (default: 1000) or multiRead.maxResponseBytes (default: 64 MiB).',
   },

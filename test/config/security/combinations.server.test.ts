@@ -49,7 +49,7 @@ test.for(RELEASES)('generated combinations on %s', { timeout: 1_200_000 }, async
   )
 })
 
-test.runIf(FULL).for(['3.8.6', '3.9.5', '3.9.7'])(
+test.runIf(FULL).for(['3.8.6', '3.8.7', '3.9.5', '3.9.7'])(
   'what differs between patch releases, on %s',
   { timeout: 600_000 },
   async (release) => {

@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { locate } from '../../../src/sandbox/locate.ts'
+import { RELEASE_LINES, releaseOf, releasesIn } from '../../../src/config/release.ts'
+import { installRelease } from '../../../src/sandbox/install.ts'
+import { type Installation, locate } from '../../../src/sandbox/locate.ts'
 import { findJava } from '../../../src/sandbox/programs.ts'
 import { DEFAULT_RELEASE, resolveRelease } from '../../../src/sandbox/releases.ts'
 import { noProgress } from '../../../src/support/progress.ts'
@@ -17,6 +19,21 @@ export const RELEASES = ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7',
 /** The releases whose classes check a format or a start rule: every line in the full tier, else the oldest and the default. */
 export const ORACLE_RELEASES = FULL ? RELEASES : (['3.4.14', '3.9.7'] as const)
 
+const PRE_RELEASES = ['3.5.0-alpha', '3.5.1-alpha', '3.5.2-alpha', '3.5.3-beta', '3.5.4-beta']
+
+/** Every release since 3.4.6, oldest first, by the name of its Maven artifact. */
+export const PUBLISHED_RELEASES: readonly string[] = RELEASE_LINES.flatMap((line) => [
+  ...(line === '3.5' ? PRE_RELEASES : []),
+  ...releasesIn(releaseOf(line)!).map(({ name }) => name),
+])
+
+/** Installs a release if needed. Only the tests can run a pre-release. */
+export async function installationOf(version: string): Promise<Installation> {
+  const progress = noProgress
+  if (!PRE_RELEASES.includes(version)) return locate({ version, progress })
+  return { ...(await locate({ home: await installRelease(version, { progress }), progress })), version }
+}
+
 /** Runs a program of test/helpers/java with the jars of a release, which is installed if needed. Returns its output. */
 export async function runJava(
   version: string,
@@ -26,7 +43,7 @@ export async function runJava(
   jvmFlags: readonly string[] = [],
   wrapper: readonly string[] = [],
 ): Promise<string> {
-  const installation = await locate({ version, progress: noProgress })
+  const installation = await installationOf(version)
   const { classPath } = installation
   const classes = [...classPath, await compiled(program, version, classPath), JAVA].join(':')
   const flags = [...LIGHTWEIGHT_JVM, ...(await classArchiveFlags(installation)), ...jvmFlags]

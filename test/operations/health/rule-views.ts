@@ -38,7 +38,7 @@ function memberOf(id: number, edit: MemberEdit = {}, lines: readonly string[] | 
     via: '4lw',
     state: id === 2 ? 'leading' : 'following',
     id,
-    version: '3.9.5',
+    version: '3.9.7',
     zxid: 0x1_0000_0500n,
     zabState: 'broadcast',
     voting: null,

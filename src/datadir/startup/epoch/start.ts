@@ -1,15 +1,16 @@
 /* Simulates how a starting member checks its epoch files after loading the data (QuorumPeer.loadDataBase). */
+import { hasBehavior } from '../../../config/patch-releases.ts'
 import { isSince, type Release } from '../../../config/release.ts'
 import type { EpochFiles, EpochValue } from './files.ts'
 
 /**
- * `tmp`: currentEpoch.tmp replaces an epoch that is too low (since 3.5.10, 3.6.3, 3.7.1 and 3.8.0).
+ * `tmp`: currentEpoch.tmp replaces an epoch that is too low.
  * `marker`: updatingEpoch is supported (3.4.6 to 3.4.14). `plain`: neither.
  */
 export type EpochRules = 'tmp' | 'marker' | 'plain'
 
 export function epochRulesOf(release: Release): EpochRules {
-  if (isSince(release, '3.5.10 3.6.3 3.7.1 3.8.0')) return 'tmp'
+  if (hasBehavior(release, 'readsTemporaryEpoch')) return 'tmp'
   return release.line === '3.4' && isSince(release, '3.4.6') ? 'marker' : 'plain'
 }
 

@@ -1,10 +1,16 @@
 /* The releases that the members run. */
 
-import { isNewerLine, KNOWN_RELEASES, NEWEST_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
-import { dataLossOf, diffRaceOf, vulnerabilitiesOf } from '../../../config/release-faults.ts'
+import { assumedFor, isNewerThanKnown, KNOWN_RELEASES, releaseOf } from '../../../config/release.ts'
+import {
+  dataLossOf,
+  diffRaceOf,
+  VULNERABILITIES_DATE,
+  VULNERABILITIES_UNKNOWN,
+  vulnerabilitiesOf,
+} from '../../../config/release-faults.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { groupBy } from '../../../support/group.ts'
-import { knownVersions } from '../coverage.ts'
+import { knownReleases, knownVersions } from '../coverage.ts'
 import { idsOf, namesOf, type Rule, rule } from '../rule.ts'
 
 /** The known releases that members report, each with the members that run it. */
@@ -15,6 +21,11 @@ function releasesOf(members: readonly ObservedMember[]) {
     if (release === undefined) return []
     return [{ release, names: namesOf(running), evidence: { version, members: idsOf(running) } }]
   })
+}
+
+function whyUnknown(version: string): string | undefined {
+  if (isNewerThanKnown(version)) return `zkops treats it as ${assumedFor(version)}, and ${VULNERABILITIES_UNKNOWN}`
+  return releaseOf(version) === undefined ? `zkops supports ${KNOWN_RELEASES}` : undefined
 }
 
 export const RELEASE_RULES: readonly Rule[] = [
@@ -40,7 +51,7 @@ export const RELEASE_RULES: readonly Rule[] = [
   rule({
     code: 'health.release-unknown',
     summary: 'A member runs a ZooKeeper release that zkops does not know.',
-    cause: 'The release line is newer or older than those that this version of zkops supports.',
+    cause: 'The release is newer or older than those that this version of zkops supports.',
     evidence: 'The version and the members that report it.',
     remedy: 'Use a version of zkops that supports this release. Checks of renamed metrics or settings may be skipped.',
     source: 'srvr, mntr or the AdminServer',
@@ -48,9 +59,9 @@ export const RELEASE_RULES: readonly Rule[] = [
     perMember: true,
     *check({ members }) {
       for (const [version, running] of groupBy(members, ({ answer }) => answer?.version ?? undefined)) {
-        if (releaseOf(version) !== undefined) continue
-        const assumed = isNewerLine(version) ? `, and treats it as ${NEWEST_RELEASE_LINE}` : ''
-        const message = `unknown release ${version} on ${namesOf(running)}: zkops supports ${KNOWN_RELEASES}${assumed}`
+        const why = whyUnknown(version)
+        if (why === undefined) continue
+        const message = `unknown release ${version} on ${namesOf(running)}: ${why}`
         yield { severity: 'info', message, evidence: { version, members: idsOf(running) } }
       }
     },
@@ -77,15 +88,15 @@ export const RELEASE_RULES: readonly Rule[] = [
     cause: 'The release predates the fixes. A vendor may have applied them without changing the version.',
     evidence: 'The version, the members that report it, and the faults.',
     remedy: 'Upgrade to the latest release of 3.8 or a newer release line.',
-    source: 'srvr, mntr or the AdminServer; the ZooKeeper security page; ZOOKEEPER-4785',
-    needs: knownVersions,
+    source: `srvr, mntr or the AdminServer; the ZooKeeper security page of ${VULNERABILITIES_DATE}; ZOOKEEPER-4785`,
+    needs: knownReleases,
     perMember: true,
     *check({ members }) {
       for (const { release, names, evidence } of releasesOf(members)) {
         const known = [diffRaceOf(release) ?? [], vulnerabilitiesOf(release)].flat()
         if (known.length === 0) continue
-        const message = `known faults of ${release.name} on ${names}: ${known.join('; ')}`
-        yield { severity: 'info', message, evidence: { ...evidence, known } }
+        const message = `known faults of ${release.name} on ${names}: ${known.join('; ')} (as of ${VULNERABILITIES_DATE})`
+        yield { severity: 'info', message, evidence: { ...evidence, known, asOf: VULNERABILITIES_DATE } }
       }
     },
   }),
