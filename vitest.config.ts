@@ -52,9 +52,6 @@ class Shuffled extends BaseSequencer {
 /** Vitest ignores --sequence.shuffle.files if a sequencer is configured. */
 const isShuffled = process.argv.some((word) => word.startsWith('--sequence.shuffle'))
 
-/** Node 20 optimizes functions sooner than a test file repays. Later releases do not have this flag. */
-const OPTIMIZE_LATE = process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : []
-
 const common = {
   // The mode is part of the key of the module cache, which all tiers share.
   mode: 'test',
@@ -62,7 +59,7 @@ const common = {
   server: { deps: { external: [/\/dist\//] } },
   tags: [{ name: 'slow', description: 'Needs more than a quarter of a second, so `npm test` leaves it out.' }],
   // Every new or growing WebAssembly memory starts a full garbage collection. These flags make them rarer and cheaper.
-  execArgv: ['--single-threaded-gc', '--no-incremental-marking', '--max-semi-space-size=64', ...OPTIMIZE_LATE],
+  execArgv: ['--single-threaded-gc', '--no-incremental-marking', '--max-semi-space-size=64'],
   // The full tier runs many more cases in the same tests.
   testTimeout: process.env.ZKOPS_TEST_FULL === '1' ? 240_000 : 60_000,
   hookTimeout: 300_000,
@@ -150,7 +147,7 @@ export default defineConfig(({ mode }) => ({
     // oclif and the output sink write past the console, so Vitest must not intercept it.
     disableConsoleIntercept: true,
     sequence: { sequencer: isShuffled ? Shuffled : LongestFirst },
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     coverage: { provider: 'v8', include: ['src/**'] },
     projects: mode === 'quick' ? quickTier() : mode === 'slow' ? slowTier() : allTiers(),
   },

@@ -13,7 +13,7 @@ export interface Run {
 
 export type Command = readonly [program: string, ...args: string[]]
 
-/** Node 20 reads this bundle at every start, which drowns start-up figures. */
+/** Node reads this bundle at every start, which drowns start-up figures. */
 export const ENV = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, NODE_ENV: undefined } as NodeJS.ProcessEnv
 
 /** The rounds of jobs whose peers take tens of seconds. */

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // This file is CommonJS (bin/package.json), because Node's loader of ES modules takes longer than many commands.
-if (process.getBuiltinModule === undefined) {
+if (Number.parseInt(process.versions.node, 10) < 26) {
   // The PATH of cron or a monitoring agent may select an old Node.js. Nagios would read exit code 1 as WARNING.
-  const message = `zkops requires Node.js 20.19, or 22.3 or later, but ${process.execPath} is ${process.version}`
+  const message = `zkops requires Node.js 26 or later, but ${process.execPath} is ${process.version}`
   const nagios = /(^| )--format[ =]nagios( |$)/.test(process.argv.join(' '))
   if (nagios) console.log(`ZOOKEEPER UNKNOWN: ${message}`)
   else console.error(`error: ${message}\nInstall a newer Node.js, or put its directory first in PATH.`)
@@ -26,20 +26,5 @@ if (words.length === 1 && isOwnVersion) {
   const { name, version } = JSON.parse(readFileSync(`${root}/package.json`, 'utf8'))
   process.stdout.write(`${name}/${version} ${process.platform}-${process.arch} node-${process.version}\n`)
 } else {
-  if (lacksAddressSpace()) delete globalThis.WebAssembly
   require('../dist/start.cjs').start(argv, root)
-}
-
-/**
- * V8 reserves 10 GiB of addresses for each WebAssembly memory. Under a limit (ulimit -v, LimitAS=), that fails or leaves
- * too little for the heap. Without WebAssembly, zkops and its libraries use JavaScript, as they do with --jitless.
- */
-function lacksAddressSpace() {
-  try {
-    const limit = Number(/^Max address space +(\S+)/m.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1])
-    const options = [...process.execArgv, process.env.NODE_OPTIONS].join(' ')
-    return limit < 2 ** 40 && !options.includes('--disable-wasm-trap-handler')
-  } catch {
-    return false
-  }
 }

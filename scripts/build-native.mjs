@@ -1,26 +1,16 @@
 // Compiles the optional native packages that this Node cannot load yet: npm run native
 // `allowScripts` in package.json keeps `npm ci` from doing so, because the demo and `npm test` need neither of them.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)))
 const names = ['kerberos', 'zookeeper']
 
-/** The zookeeper package 7.3.0 passes v8::DEFAULT, which Node 26 has removed. `{}` has the same value in every release. */
-function removeV8Default() {
-  const file = 'node_modules/zookeeper/src/node-zk.cpp'
-  const source = readFileSync(file, 'utf8')
-  const portable = source.replaceAll(', DEFAULT, ReadOnly)', ', {}, ReadOnly)')
-  if (portable !== source) writeFileSync(file, portable)
-}
-
 /** @param {string} name */
 async function build(name) {
   const cwd = `node_modules/${name}`
   if (!existsSync(cwd)) throw new Error('it is not installed; run npm ci --include=optional')
-  // This precedes the test, because `npm run package` may compile a copy for another Node.
-  if (name === 'zookeeper') removeV8Default()
   const loading = await execa(process.execPath, ['-e', `require('./build/Release/${name}.node')`], {
     cwd,
     reject: false,

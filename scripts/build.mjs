@@ -27,7 +27,7 @@ if (process.argv.includes('--if-needed') && isBuiltFrom(sources)) process.exit(0
 
 // Loading Grafana's SDK takes over a second, and the dashboard depends on no other source.
 if (!isBuiltFrom([...files('scripts/dashboard'), 'package.json'])) {
-  execFileSync(process.execPath, ['--import=tsx', 'scripts/dashboard/main.ts'], { stdio: 'inherit' })
+  execFileSync(process.execPath, ['scripts/dashboard/main.ts'], { stdio: 'inherit' })
 }
 
 // what runs meanwhile finds all it needs: files of before go at the end
@@ -40,7 +40,7 @@ await bundle(
 )
 execFileSync(process.execPath, ['scripts/build-manifest.mjs'], { stdio: 'inherit' })
 // pages and manual pages that follow from all of it
-execFileSync(process.execPath, ['--import=tsx', 'scripts/docs/main.ts'], { stdio: 'inherit' })
+execFileSync(process.execPath, ['scripts/docs/main.ts'], { stdio: 'inherit' })
 for (const file of files('dist')) if (statSync(file).mtimeMs < started - 1000) rmSync(file)
 
 function isBuiltFrom(inputs) {

@@ -4,8 +4,8 @@
  * zkops runs from cron and in shell loops, so a command loads as little as possible. `npm run bench -- startup`
  * measures it.
  *
- * - The scripts are CommonJS, because Node 20 can cache no ES module. src/cli/start.ts keeps one V8 code cache for
- *   each command, which its first run writes at the exit.
+ * - The scripts are CommonJS, and src/cli/start.ts keeps one V8 code cache for each command, which its first run writes
+ *   at the exit. That starts up to twice as fast as ES modules with Node's own compile cache.
  * - Modules, libraries, built-in modules and oclif's modules are evaluated on first use.
  * - A known command runs with `QuickConfig`, which skips the large oclif.manifest.json and oclif's search for plugins
  *   and themes.
@@ -68,7 +68,7 @@ const SEPARATE = {
   protobufjs: 'protobufjs',
   'age-encryption': 'age-encryption',
   execa: 'execa',
-  tar: 'tar/create',
+  tar: 'tar',
   schemas: './src/schemas/generated/documents.ts',
   aws: './src/backup/store/aws-sdk.ts',
 }
@@ -130,7 +130,7 @@ const OPTIONS = {
   bundle: true,
   format: 'cjs',
   platform: 'node',
-  target: 'node20.19',
+  target: 'node26',
   minify: true,
   legalComments: 'none',
   // Node has no import() for a script that is restored from a code cache.

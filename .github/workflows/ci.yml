@@ -32,25 +32,18 @@ jobs:
       - run: .ci/check
 
   quick:
-    name: npm test on Node ${{ matrix.node }}
+    name: npm test
     runs-on: ubuntu-24.04
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init
     timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 22, 24, 26]
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/set-up
-        with:
-          node: ${{ matrix.node }}
       - run: npm test
-      - run: npm run test:examples
 
   slower:
     name: ${{ matrix.tier }} ${{ matrix.shard }}

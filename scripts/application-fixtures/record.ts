@@ -64,15 +64,7 @@ export async function recordApplication(name: string): Promise<void> {
 /** Compiles a Java driver into `work`. */
 async function driverCommand(application: Application, libraries: string, work: string): Promise<readonly string[]> {
   if (application.runtime === 'python') return ['python3', join(DRIVERS, application.driver)]
-  if (application.runtime === 'node') {
-    return [
-      ...AS_LOCALHOST,
-      process.execPath,
-      '--import',
-      import.meta.resolve('tsx'),
-      join(DRIVERS, application.driver),
-    ]
-  }
+  if (application.runtime === 'node') return [...AS_LOCALHOST, process.execPath, join(DRIVERS, application.driver)]
   const classPath = [work, DRIVERS, join(libraries, '*')].join(delimiter)
   const jars = (await readdir(libraries)).map((jar) => join(libraries, jar)).join(delimiter)
   const sources = ['-sourcepath', DRIVERS, join(DRIVERS, `${application.driver}.java`)]

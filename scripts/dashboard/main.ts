@@ -1,6 +1,6 @@
 /*
  * Writes the Grafana dashboard that "config generate --with prometheus" copies. Run by the build:
- *   node --import tsx scripts/dashboard/main.ts
+ *   node scripts/dashboard/main.ts
  */
 
 import { writeFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /*
  * Writes what is read: the tables between marks in docs/, and in dist/ the pages (docs/, with a reference of commands and
  * finding codes), manual pages (man/) and THIRD-PARTY-LICENSES. Run by the build, behind the manifest:
- *   node --import tsx scripts/docs/main.ts
+ *   node scripts/docs/main.ts
  */
 
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -6,7 +6,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ROOT } from '../../test/helpers/cli/run.ts'
 import { deployEnsemble } from '../../test/helpers/hosts/ensemble.ts'
 import { HOST_INCIDENTS, type IncidentName, provoke } from '../../test/helpers/hosts/incidents.ts'
@@ -17,7 +17,7 @@ const SETTLE_MS = 3000
 
 export async function recordIncidentPairs(seed: number): Promise<void> {
   const names = Object.keys(HOST_INCIDENTS) as IncidentName[]
-  const [order] = fc.sample(fc.shuffledSubarray(names, { minLength: names.length }), { seed, numRuns: 1 })
+  const [order] = await fc.sample(fc.shuffledSubarray(names, { minLength: names.length }), { seed, numRuns: 1 })
   mkdirSync(PAIRS, { recursive: true })
   await using ensemble = await deployEnsemble()
   let earlier: { readonly name: IncidentName; readonly since: string } | undefined

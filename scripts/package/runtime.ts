@@ -17,12 +17,6 @@ export class PackagingError extends Error {}
 
 /** The last day of support for each major version, from the release schedule of the Node.js project. */
 const END_OF_LIFE: Readonly<Record<number, string>> = {
-  20: '2026-04-30',
-  21: '2024-06-01',
-  22: '2027-04-30',
-  23: '2025-06-01',
-  24: '2028-04-30',
-  25: '2026-06-01',
   26: '2029-04-30',
 }
 
@@ -61,14 +55,9 @@ export function runtimeAt(path: string, supported: string): Runtime {
   return { executable, prefix, license, version }
 }
 
-/** Reads alternatives of the forms ^VERSION and >=VERSION. The release script imports this file without any npm package. */
+/** Reads the form >=VERSION. The release script imports this file without any npm package. */
 function isInRange(version: string, range: string): boolean {
-  return range.split(' || ').some((alternative) => {
-    const oldest = alternative.replace(/^(?:\^|>=)/, '')
-    const hasOtherMajor = Number.parseInt(version, 10) !== Number.parseInt(oldest, 10)
-    if (alternative.startsWith('^') && hasOtherMajor) return false
-    return compareVersions(versionOf(version)!, versionOf(oldest)!) >= 0
-  })
+  return compareVersions(versionOf(version)!, versionOf(range.replace('>=', ''))!) >= 0
 }
 
 function describe(executable: string): Description | undefined {

@@ -48,7 +48,7 @@ async function copyNativePackage(name: string, built: string, folder: string): P
     outfile: join(folder, 'lib/index.js'),
     bundle: true,
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     minify: true,
     external: ['*.node'],
   })

@@ -13,7 +13,7 @@ const HASH = join(OUTPUT, 'hash')
 export function buildSchemas() {
   if (existsSync(HASH) && (process.env.ZKOPS_REUSE_SCHEMAS === '1' || readFileSync(HASH, 'utf8') === hash())) return
   rmSync(HASH, { force: true })
-  execFileSync(process.execPath, ['--import', 'tsx', 'scripts/schemas/main.ts'], { cwd: root, stdio: 'inherit' })
+  execFileSync(process.execPath, ['scripts/schemas/main.ts'], { cwd: root, stdio: 'inherit' })
   writeFileSync(HASH, hash())
 }
 

@@ -1,7 +1,7 @@
 /*
  * Records the files that a zkops release stores, as fixtures for test/contract/stored-formats.test.ts. Needs Java.
  *
- *     node --import tsx scripts/stored-fixtures/main.ts RELEASE/bin/run.js test/fixtures/stored/NAME.json
+ *     node scripts/stored-fixtures/main.ts RELEASE/bin/run.js test/fixtures/stored/NAME.json
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'

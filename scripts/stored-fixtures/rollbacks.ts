@@ -2,7 +2,7 @@
  * Records the repositories that a zkops release writes when real servers are rolled back, as fixtures for
  * test/operations/backup/stored-rollbacks.slow.test.ts. Needs Java.
  *
- *     node --import tsx scripts/stored-fixtures/rollbacks.ts RELEASE/bin/run.js test/fixtures/stored
+ *     node scripts/stored-fixtures/rollbacks.ts RELEASE/bin/run.js test/fixtures/stored
  */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'

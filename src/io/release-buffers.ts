@@ -15,7 +15,7 @@ export function createBufferReleaser(): (piece: Uint8Array) => void {
     try {
       closedPort.postMessage(null, [buffer])
     } catch (error) {
-      // Small chunks share Node's buffer pool. Node 20 ignores an attempt to transfer it, and later releases throw.
+      // Small chunks share Node's buffer pool, which cannot be transferred.
       if ((error as Error).name !== 'DataCloneError') throw error
     }
   }

@@ -1,4 +1,7 @@
-/* The CA certificates that are trusted if none is configured. Node ignores the system's, and Node 20 has no API for them. */
+/*
+ * The CA certificates that are trusted if none is configured. Node ignores the system's by default, and
+ * tls.getCACertificates('system') would also trust the files of a directory that OpenSSL does not.
+ */
 import { readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { attempt } from '../support/errors.ts'

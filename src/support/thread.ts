@@ -13,12 +13,8 @@ function buffersOf(message: object): ArrayBuffer[] {
   return [...new Set(views.map(({ buffer }) => buffer as ArrayBuffer))]
 }
 
-/**
- * Returns the available parallelism, or 1 under an address space limit, where bin/run.js removes WebAssembly.
- * A worker would have its own WebAssembly, and would abort the process if it could not reserve its heap.
- */
 export function coreCount(): number {
-  return 'WebAssembly' in globalThis ? process.getBuiltinModule('node:os').availableParallelism() : 1
+  return process.getBuiltinModule('node:os').availableParallelism()
 }
 
 export class Thread<Job extends object, Result extends object> {
@@ -32,9 +28,7 @@ export class Thread<Job extends object, Result extends object> {
     setup: ThreadSetup<Data, Job, Result>,
     data: Data,
   ): Thread<Job, Result> {
-    // Some TypeScript loaders wrap functions in `__name`.
     const source = `
-      const __name = (value) => value
       const { parentPort, workerData } = process.getBuiltinModule('node:worker_threads')
       const handle = (${setup})(workerData)
       const buffersOf = ${buffersOf}

@@ -1,5 +1,5 @@
 /* ClickHouse in synthetic trees, for the cases that the recordings do not have. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { addressIn, DDL_ENTRY, longOperationIn, parseHostId } from '../../src/apps/clickhouse/formats.ts'
 import { summarizeParts } from '../../src/apps/clickhouse/parts.ts'
@@ -281,7 +281,7 @@ test('lists only the tables with problems if there are many', async () => {
   expect(overview.entries.filter(({ problems }) => problems > 0)).toHaveLength(70)
 })
 
-test('no value or name makes a parser throw', () => {
+test('no value or name makes a parser throw', async () => {
   const words = [
     'version: 1\nquery: ',
     '\nhosts: ',
@@ -306,5 +306,5 @@ test('no value or name makes a parser throw', () => {
     const { partitions, invalid } = summarizeParts([directory], () => false)
     expect(partitions.size).toBe(invalid === null ? 1 : 0)
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  await fc.assert(property, { seed: 1, numRuns: 500 })
 })

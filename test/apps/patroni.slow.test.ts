@@ -1,5 +1,5 @@
 /* inspect patroni on synthetic trees, for the states and releases that the recording does not have. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { transition } from '../../src/apps/history/events.ts'
 import { CONFIG, FAILOVER, HISTORY, MEMBER, STATUS, SYNC } from '../../src/apps/patroni/formats.ts'
@@ -202,7 +202,7 @@ test.each(['leader', 'members/a', 'config', 'status'])('nothing is concluded fro
   expect([result.complete, problemsOf(result)]).toEqual([false, [`warning inspect.unparsable /service/db/${path}`]])
 })
 
-test('no value makes a parser throw', () => {
+test('no value makes a parser throw', async () => {
   const keys =
     'conn_url tags version role synchronous_mode pause standby_cluster optime retain_slots leader scheduled_at'
   const objects = fc
@@ -212,7 +212,7 @@ test('no value makes a parser throw', () => {
     for (const { parse } of [CONFIG, FAILOVER, HISTORY, MEMBER, STATUS, SYNC])
       expect(parse(Buffer.from(text))).toBeDefined()
   })
-  fc.assert(property, { seed: 1, numRuns: 200 })
+  await fc.assert(property, { seed: 1, numRuns: 200 })
 })
 
 test('reports an unknown lag as not checked and an empty leader lock as unparsable', async () => {

@@ -1,6 +1,6 @@
 /* Services, Kafka, HBase, Hadoop and the overview in synthetic trees. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CURATOR_INSTANCE, parseProvider } from '../../src/apps/instances.ts'
 import * as kafkaFormats from '../../src/apps/kafka/formats.ts'
@@ -240,7 +240,7 @@ describe('overview', () => {
   })
 })
 
-test('no payload makes a parser throw', { tags: ['slow'] }, () => {
+test('no payload makes a parser throw', { tags: ['slow'] }, async () => {
   const keys = 'partitions adding_replicas leader isr endpoints config brokerid name id payload serviceType 0'.split(
     ' ',
   )
@@ -250,5 +250,5 @@ test('no payload makes a parser throw', { tags: ['slow'] }, () => {
       expect(parse(Buffer.from(text))).toBeDefined()
     expect(parseProvider(`dubbo%3A%2F%2F${text}`)).toBeDefined()
   })
-  fc.assert(property, { seed: 1, numRuns: 300 })
+  await fc.assert(property, { seed: 1, numRuns: 300 })
 })

@@ -1,5 +1,5 @@
 /* Pulsar and BookKeeper in synthetic trees, for the states that the recordings do not have. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { applicationsOwning } from '../../src/apps/owners.ts'
 import { LEADER } from '../../src/apps/pulsar/brokers.ts'
@@ -215,12 +215,12 @@ describe('the parsers', () => {
     expect([decodeLz4Block(block, 22), decodeLz4Block(block, 24)]).toEqual([null, null])
   })
 
-  test('do not throw on any bytes', () => {
+  test('do not throw on any bytes', async () => {
     const property = fc.property(fc.uint8Array(), fc.nat(5), (bytes, codec) => {
       const compressed = Uint8Array.of(0x47, 0x78, 0, 0, 0, 4, 8, codec, 16, 20, ...bytes)
       for (const data of [bytes, compressed]) expect(decodeManagedInfo('Topic', data)).toBeDefined()
       for (const { parse } of [LAYOUT, LEADER, AUDITOR]) expect(parse(bytes)).toBeDefined()
     })
-    fc.assert(property, { seed: 1, numRuns: 200 })
+    await fc.assert(property, { seed: 1, numRuns: 200 })
   })
 })

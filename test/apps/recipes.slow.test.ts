@@ -1,5 +1,5 @@
 /* Locks, elections and queues in synthetic trees, for the cases that the recorded applications do not have. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parseContender, parseItem } from '../../src/apps/recipes/names.ts'
 import { lockWaitQueue } from '../../src/apps/recipes/wait-queue.ts'
@@ -81,24 +81,24 @@ describe('locks', () => {
     expect(result.findings).toMatchObject([{ code: 'recipe.sequence-overflow', severity: 'error' }])
   })
 
-  test('a wait queue of distinct sessions never has a writer and another holder', () => {
+  test('a wait queue of distinct sessions never has a writer and another holder', async () => {
     const property = fc.property(fc.array(fc.constantFrom('__READ__', '__WRIT__'), { minLength: 1 }), (tokens) => {
       const places = tokens.map((token, i) => ({ ...parseContender(curator(token, i)), session: BigInt(i), czxid: 0n }))
       const { holders, waiters } = lockWaitQueue(places.toReversed())
       expect([...holders, ...waiters]).toEqual(places)
       expect(holders.length === 1 || (holders.length > 1 && holders.every(({ mode }) => mode === 'shared'))).toBe(true)
     })
-    fc.assert(property, { seed: 1 })
+    await fc.assert(property, { seed: 1 })
   })
 
-  test('a parsed sequence number is always the end of the name', () => {
+  test('a parsed sequence number is always the end of the name', async () => {
     const parts = fc.array(fc.constantFrom('queue-', 'qn-', 'lock-', 'n_', '|', '-', '00000', '1', '\n', hex32(1)))
     const property = fc.property(parts, (list) => {
       const name = list.join('')
       for (const parsed of [parseContender(name), parseItem(name)])
         expect(name.endsWith(parsed?.sequence ?? '')).toBe(true)
     })
-    fc.assert(property, { seed: 1, numRuns: 1000 })
+    await fc.assert(property, { seed: 1, numRuns: 1000 })
   })
 })
 

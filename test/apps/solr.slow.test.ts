@@ -1,6 +1,6 @@
 /* inspect solr on synthetic trees, for the states and releases that the recording does not have. */
 import { deflateSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { LEADER, OVERSEER, REQUEST, STATE, TERMS } from '../../src/apps/solr/formats.ts'
 import { inspectKind } from '../../src/operations/inspect/inspect.ts'
@@ -245,7 +245,7 @@ test('the text lists only the collections with problems if there are thousands',
   expect(entries[0].nodes).toBeGreaterThan(20_000)
 })
 
-test('no value makes a parser throw', () => {
+test('no value makes a parser throw', async () => {
   const keys = fc.constantFrom(...'c shards replicas node_name state id operation name'.split(' '))
   const { object } = fc.letrec((tie) => ({
     object: fc.dictionary(keys, fc.oneof({ maxDepth: 5 }, fc.jsonValue({ maxDepth: 1 }), tie('object')), {
@@ -259,7 +259,7 @@ test('no value makes a parser throw', () => {
   const property = fc.property(values, (bytes) => {
     for (const { parse } of [STATE, LEADER, TERMS, OVERSEER, REQUEST]) expect(parse(bytes)).toBeDefined()
   })
-  fc.assert(property, { seed: 1, numRuns: 200 })
+  await fc.assert(property, { seed: 1, numRuns: 200 })
 })
 
 test.each([

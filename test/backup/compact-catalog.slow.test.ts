@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Cover } from '../../src/backup/cover.ts'
 import { distinct, orderByZxid } from '../../src/backup/entry-order.ts'
@@ -100,7 +100,7 @@ test('manifest keys are returned as they were added, without the replaced ones',
   expect(names.filter((name) => keys.isReplaced(name))).toEqual(names.filter((_, i) => i > 0 && i % 3 === 0))
 })
 
-test('entries are sorted and deduplicated as with arrays and maps', () => {
+test('entries are sorted and deduplicated as with arrays and maps', async () => {
   const property = fc.property(logLists, logLists, (one, other) => {
     const logs = [...one, ...other]
     const sorted = [...logs.keys()].sort((a, b) => ascending(logs[a]!.first.zxid, logs[b]!.first.zxid))
@@ -108,10 +108,10 @@ test('entries are sorted and deduplicated as with arrays and maps', () => {
     const byName = new Map(logs.map((log) => [`${log.key} ${log.last.zxid}`, logs.indexOf(log)]))
     expect(distinct([one, other], () => true).map((log) => logs.indexOf(log))).toEqual([...byName.values()])
   })
-  fc.assert(property, SEEDED)
+  await fc.assert(property, SEEDED)
 })
 
-test('a cover has every stored transaction exactly once', () => {
+test('a cover has every stored transaction exactly once', async () => {
   const zxidsOf = (from: bigint, to: bigint): number[] =>
     Array.from({ length: Number(to - from) + 1 }, (_, i) => Number(from) + i)
   const property = fc.property(logLists, (logs) => {
@@ -124,10 +124,10 @@ test('a cover has every stored transaction exactly once', () => {
       [...all].sort((a, b) => a - b),
     )
   })
-  fc.assert(property, SEEDED)
+  await fc.assert(property, SEEDED)
 })
 
-test('stored marks have the last mark of each zxid, and find the logs that contain one', () => {
+test('stored marks have the last mark of each zxid, and find the logs that contain one', async () => {
   const property = fc.property(logLists, fc.bigInt(0n, 70n), (logs, zxid) => {
     const marks = new StoredMarks({ logs, snapshots: [] })
     const byZxid = new Map(logs.flatMap(({ first, last }) => [first, last]).map((mark) => [mark.zxid, mark]))
@@ -137,5 +137,5 @@ test('stored marks have the last mark of each zxid, and find the logs that conta
     const covering = logs.filter(({ first, last }) => first.zxid <= zxid && zxid <= last.zxid)
     expect(new Set(marks.logsAt(zxid))).toEqual(new Set(covering))
   })
-  fc.assert(property, SEEDED)
+  await fc.assert(property, SEEDED)
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { checkEndpoint, parseS3Url } from '../../src/backup/store/s3-location.ts'
 
@@ -21,8 +21,8 @@ test.each(['minio:9000', 'ftp://minio', 'https://key:secret@minio', ''])('endpoi
   expect(() => checkEndpoint(endpoint)).toThrow('invalid S3 endpoint')
 })
 
-test('any text is refused, or normalized to an equivalent URL', () => {
-  fc.assert(
+test('any text is refused, or normalized to an equivalent URL', async () => {
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       let parsed: ReturnType<typeof parseS3Url>
       try {

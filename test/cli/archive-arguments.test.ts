@@ -1,7 +1,7 @@
 /* Archives and extracted volumes as arguments that could also be a znode or a session. */
 import { cpSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { create } from 'tar/create'
+import { createSync } from 'tar'
 import { expect, test } from 'vitest'
 import { offlineCommand } from '../../src/cli/words/arguments.ts'
 import { zkops } from '../helpers/cli/run.ts'
@@ -11,7 +11,7 @@ import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 function ticket(): string {
   const cwd = scratchDirectory()
   cpSync(join(FIXTURES, '3.9.5/standalone'), join(cwd, 'zk1'), { recursive: true })
-  create({ cwd, file: join(cwd, 'zk1.tar.gz'), gzip: true, sync: true }, ['zk1'])
+  createSync({ cwd, file: join(cwd, 'zk1.tar.gz'), gzip: true }, ['zk1'])
   return cwd
 }
 

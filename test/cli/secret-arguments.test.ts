@@ -1,7 +1,7 @@
 /* No error repeats a secret that was passed in place of a file name, or to a flag that does not exist. */
 import { join } from 'node:path'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { describeError } from '../../src/cli/error-text.ts'
 import { createStyle } from '../../src/render/common/style.ts'
@@ -68,9 +68,9 @@ function readError(file: string): unknown {
   }
 }
 
-test('no generated password appears in an error message', { tags: ['slow'] }, () => {
+test('no generated password appears in an error message', { tags: ['slow'] }, async () => {
   const part = fc.string({ maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(part, part, (start, end) => {
       const password = `x${start}${SECRET}${end}`
       expect(shown(readError(password), ['--password-file', password])).not.toContain(SECRET)

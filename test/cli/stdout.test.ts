@@ -1,20 +1,20 @@
 import { closeSync, mkdtempSync, openSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openSink } from '../../src/cli/terminal/stdout.ts'
 
 const file = join(mkdtempSync(join(tmpdir(), 'zkops-sink-')), 'out')
 
-test('writes chunks of any size in order', { tags: ['slow'] }, () => {
+test('writes chunks of any size in order', { tags: ['slow'] }, async () => {
   const piece = fc.oneof(
     fc.string({ unit: 'binary', maxLength: 50 }),
     fc.uint8Array({ maxLength: 50 }),
     fc.nat(3).map((n) => 'ü'.repeat(n * 400_000)),
     fc.nat(3).map((n) => new Uint8Array(n * 700_000).fill(n)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
       const fd = openSync(file, 'w')
       const sink = openSink(fd)

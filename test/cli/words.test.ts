@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { FIRST_SCREEN } from '../../src/cli/first-screen.ts'
 import { boundedLines } from '../../src/cli/terminal/read-lines.ts'
@@ -222,7 +222,7 @@ test('any line gives a command or a usage error', async () => {
     fc.constantFrom('--', '', '/a', '{1}', 'constructor', '__proto__'),
     fc.string(),
   )
-  const property = fc.asyncProperty(fc.array(word, { maxLength: 5 }), (argv) =>
+  const property = fc.property(fc.array(word, { maxLength: 5 }), (argv) =>
     translate(findCommand(vocabulary.ids, argv), vocabulary).then(
       ({ id }) => vocabulary.ids.includes(id),
       (error) => error instanceof ZkopsError && error.code.startsWith('usage'),
@@ -264,7 +264,7 @@ describe('a line of the shell', () => {
     expect(await inShell(line)).toBe(meant)
   })
 
-  test('keeps the quotes and backslashes inside a value, as zkCli.sh does', () => {
+  test('keeps the quotes and backslashes inside a value, as zkCli.sh does', async () => {
     expect(ZKCLI_SYNTAX.split(String.raw`set C:\dir\ "C:\a b\" {"k":"\n"} '{"a": 1}' ""`).words).toEqual([
       'set',
       'C:\\dir\\',
@@ -279,7 +279,7 @@ describe('a line of the shell', () => {
       expect(ZKCLI_SYNTAX.split(typed).words).toEqual([`/${name}`])
       expect(ZKCLI_SYNTAX.lastWord(`get ${typed}`)).toEqual([typed, `/${name}`])
     })
-    fc.assert(property, { seed: 1 })
+    await fc.assert(property, { seed: 1 })
   })
 
   test.each([

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { integerProperty } from '../../src/config/java/values.ts'
 
@@ -42,15 +42,15 @@ test.each([
   expect(integerProperty(text)).toBeUndefined()
 })
 
-test('every spelling of a number is accepted exactly if it fits 32 bits', () => {
+test('every spelling of a number is accepted exactly if it fits 32 bits', async () => {
   const property = fc.property(fc.bigInt(-(2n ** 33n), 2n ** 33n), (value) => {
     const expected = BigInt.asIntN(32, value) === value ? Number(value) : undefined
     for (const text of spellings(value)) expect(integerProperty(text)).toBe(expected)
   })
-  fc.assert(property, SEEDED)
+  await fc.assert(property, SEEDED)
 })
 
-test('arbitrary text gives an integer or nothing', { tags: ['slow'] }, () => {
+test('arbitrary text gives an integer or nothing', { tags: ['slow'] }, async () => {
   const property = fc.property(fc.string({ unit: 'binary' }), (text) => Number.isInteger(integerProperty(text) ?? 0))
-  fc.assert(property, SEEDED)
+  await fc.assert(property, SEEDED)
 })

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { inventoryProblems } from '../../src/config/inventory/check.ts'
 import { parseConnect } from '../../src/config/inventory/connect.ts'
@@ -184,7 +184,7 @@ describe('validation', () => {
   })
 })
 
-test('the reader and the published schema agree on any document', { tags: ['slow'] }, () => {
+test('the reader and the published schema agree on any document', { tags: ['slow'] }, async () => {
   const validate = new Ajv2020({ allowUnionTypes: true, allErrors: true, strictTypes: false }).compile(schema)
   const base = parsed(block('default: prod')).value
   const junk = fc.constantFrom<unknown>(
@@ -211,7 +211,7 @@ test('the reader and the published schema agree on any document', { tags: ['slow
     value: junk,
     key: fc.constantFrom('x y', 'host', 'warn', 'id', 'ports'),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(mutation, { minLength: 1, maxLength: 3 }), (mutations) => {
       const document = structuredClone(base)
       for (const { path, value, key } of mutations) setAt(document, path, value, key)
@@ -272,7 +272,7 @@ describe('invalid YAML', () => {
     expect('error' in read).toBe(true)
   })
 
-  test('any text yields a value or an error', { tags: ['slow'] }, () => {
+  test('any text yields a value or an error', { tags: ['slow'] }, async () => {
     const signs = fc.constantFrom(
       'a',
       ': ',
@@ -295,7 +295,7 @@ describe('invalid YAML', () => {
       '\t',
       ',',
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(signs, { maxLength: 40 }), (parts) => {
         const read = readYaml(parts.join(''))
         if ('error' in read) return

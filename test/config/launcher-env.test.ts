@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { readLauncherEnv } from '../../src/config/files/launcher-env.ts'
 import { flagAssignment, isFlagKnown, type JvmEnv, parseJvmEnv, parseJvmFlags } from '../../src/config/jvm-env.ts'
@@ -101,7 +101,7 @@ test('Debian passes JAVA_OPTS and does not read java.env', () => {
   expect(flagAssignment(env, '-Da=1')).toBe('JAVA_OPTS="$JAVA_OPTS -Da=1"; SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Da=1"')
 })
 
-test('random assignments give the same flags as bash', { tags: ['slow'] }, () => {
+test('random assignments give the same flags as bash', { tags: ['slow'] }, async () => {
   const name = fc.constantFrom('SERVER_JVMFLAGS', 'JVMFLAGS', 'JAVA_OPTS')
   const flag = fc.constantFrom('-Xmx1g', '-Xmx2g', '-Da=1', '-Da=2', '-Db=x#y', '-Dc=\\$', '-server', '\\\n')
   const reference = name.chain((one) => fc.constantFrom(`$${one}`, `\${${one}:--Dd=1}`, `\${${one}+-De=1}`))
@@ -118,7 +118,9 @@ test('random assignments give the same flags as bash', { tags: ['slow'] }, () =>
     name.map((one) => `unset ${one}`),
   )
   const line = fc.tuple(statement, fc.constantFrom('\n', '; ', ' # -Dz=1\n')).map((parts) => parts.join(''))
-  const scripts = fc.sample(fc.array(line, { maxLength: 6 }), { seed: 1, numRuns: 200 }).map((lines) => lines.join(''))
+  const scripts = (await fc.sample(fc.array(line, { maxLength: 6 }), { seed: 1, numRuns: 200 })).map((lines) =>
+    lines.join(''),
+  )
   const input = scripts.map(
     (text) => `unset SERVER_JVMFLAGS JVMFLAGS JAVA_OPTS\n${text}echo $SERVER_JVMFLAGS $JVMFLAGS\n`,
   )
@@ -133,9 +135,9 @@ test('random assignments give the same flags as bash', { tags: ['slow'] }, () =>
   }
 })
 
-test('malformed shell text never throws', { tags: ['slow'] }, () => {
+test('malformed shell text never throws', { tags: ['slow'] }, async () => {
   const unit = fc.constantFrom(...'"\'`$(){}\\\n\r ;&|<#', 'JVMFLAGS=', '${A:-', 'if ', 'export ', '-Xmx')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 40, size: 'max' }), (text) => parse(text).heapBytes === null),
     { seed: 1, numRuns: 1000 },
   )

@@ -6,10 +6,8 @@ import { runtimeAt, supportWarning } from '../../scripts/package/runtime.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 test.each([
-  ['20.20.2', '2026-04-30T23:59:59Z', undefined],
-  ['20.20.2', '2026-05-01T00:00:00Z', /Node 20 reached its end of life on 2026-04-30.*\(22, 24, 25, 26\)/],
-  ['25.1.0', '2026-12-26T12:00:00Z', /Node 25 reached its end of life on 2026-06-01.*\(22, 24, 26\)/],
-  ['24.23.0', '2026-12-26T12:00:00Z', undefined],
+  ['26.1.0', '2029-04-30T23:59:59Z', undefined],
+  ['26.1.0', '2029-05-01T00:00:00Z', /Node 26 reached its end of life on 2029-04-30/],
   ['26.0.0', '2040-01-01T00:00:00Z', /Pass a supported version with --runtime/],
   ['31.0.0', '2026-12-26T12:00:00Z', /the end of life of Node 31 is unknown/],
 ])('Node %s on %s gets the warning %s', (version, now, warning) => {
@@ -19,7 +17,7 @@ test.each([
 /** A mock installation whose node prints a fixed description. */
 function installation(description: object, hasLicense = true): string {
   const prefix = realpathSync(scratchDirectory())
-  const usual = { version: '24.1.0', target: `${process.platform}-${process.arch}`, shared: false }
+  const usual = { version: '26.1.0', target: `${process.platform}-${process.arch}`, shared: false }
   mkdirSync(join(prefix, 'bin'))
   const script = `#!/bin/sh\necho '${JSON.stringify({ ...usual, ...description })}'\n`
   writeFileSync(join(prefix, 'bin/node'), script, { mode: 0o755 })
@@ -29,12 +27,12 @@ function installation(description: object, hasLicense = true): string {
 
 test('a runtime is named by its directory or its executable', () => {
   const prefix = installation({})
-  expect(runtimeAt(prefix, manifest.engines.node)).toMatchObject({ prefix, version: '24.1.0' })
+  expect(runtimeAt(prefix, manifest.engines.node)).toMatchObject({ prefix, version: '26.1.0' })
   expect(runtimeAt(join(prefix, 'bin/node'), manifest.engines.node)).toEqual(runtimeAt(prefix, manifest.engines.node))
 })
 
 test.each([
-  ...['20.9.0', '21.7.0', '22.2.0'].map((version) => [{ version }, 'zkops requires ^20.19.0 || >=22.3.0']),
+  ...['20.20.2', '25.9.0'].map((version) => [{ version }, 'zkops requires >=26.0.0']),
   [{ version: 'other' }, 'not a Node executable'],
   [{ target: 'aix-ppc64' }, 'built for aix-ppc64'],
   [{ shared: true }, 'shared libnode'],

@@ -1,7 +1,7 @@
 import { appendFileSync, cpSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Header, type HeaderData } from 'tar'
 import { expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
@@ -158,7 +158,7 @@ test.each(FORMATS)(
     writeFileSync(join(directory, 'snapshot.1'), original)
     const file = await pack(directory, format)
     const bytes = readFileSync(file)
-    const property = fc.asyncProperty(fc.nat(bytes.length - 1), fc.boolean(), async (at, isCut) => {
+    const property = fc.property(fc.nat(bytes.length - 1), fc.boolean(), async (at, isCut) => {
       // A plain tar has no checksum over file contents.
       writeFileSync(file, isCut || format === 'tar' ? bytes.subarray(0, at) : bytes.with(at, bytes[at]! ^ 0x10))
       await extract(file, format).then(

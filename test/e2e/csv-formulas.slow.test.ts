@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { csvLine } from '../../src/render/common/csv.ts'
 import { parseCsv } from '../helpers/assertions/csv.ts'
@@ -10,7 +10,12 @@ import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
 import { zkops } from '../helpers/cli/run.ts'
 
 const unit = fc.constantFrom(...'=+-@\t\r\n \'",a1＝＋－＠Ａé', 'base64:', 'base64')
-const VALUES = ['=1+1', '+49 30 1234', 'base64:AAAA', ...fc.sample(fc.string({ unit }), { seed: 2181, numRuns: 400 })]
+const VALUES = [
+  '=1+1',
+  '+49 30 1234',
+  'base64:AAAA',
+  ...(await fc.sample(fc.string({ unit }), { seed: 2181, numRuns: 400 })),
+]
 const FORMULA = /^\s*[=+\-@＝＋－＠]/
 
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-csv-'))

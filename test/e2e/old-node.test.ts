@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { zkops } from '../helpers/cli/run.ts'
 
-const nodeArgs = ['--import', 'data:text/javascript,delete process.getBuiltinModule']
+/** A mock of the newest release that is too old. */
+const nodeArgs = ['--import', 'data:text/javascript,Object.defineProperty(process.versions,"node",{value:"25.9.0"})']
 
 test('an unsupported Node.js version is reported with its path', async () => {
   const { exitCode, stdout, stderr } = await zkops(['--help'], { nodeArgs })

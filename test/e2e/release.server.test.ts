@@ -180,7 +180,7 @@ function copyRuntime(prefix: string): string {
 }
 
 const make = (release: string, runtime: string) =>
-  ok(process.execPath, '--import=tsx', 'scripts/package/main.ts', release, '--runtime', runtime)
+  ok(process.execPath, 'scripts/package/main.ts', release, '--runtime', runtime)
 
 async function ok(command: string, ...args: readonly string[]): Promise<string> {
   const { exitCode, stderr } = await run(command, args, { cwd: ROOT, env: MAINTAINER })

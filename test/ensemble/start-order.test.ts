@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { flagsForAllHosts } from '../../src/ensemble/all-hosts.ts'
 import { withoutForeignData, withoutOutsiderData } from '../../src/ensemble/election.ts'
@@ -123,8 +123,8 @@ const ensembles = fc.array(
   { minLength: 2, maxLength: 5 },
 )
 
-test('starts in any order that is allowed elect the latest data', () => {
-  fc.assert(
+test('starts in any order that is allowed elect the latest data', async () => {
+  await fc.assert(
     fc.property(ensembles, fc.array(fc.nat(4), { maxLength: 12 }), (stored, attempts) => {
       const running = new Set()
       for (const i of attempts.filter((index) => index < stored.length)) {
@@ -142,8 +142,8 @@ test('starts in any order that is allowed elect the latest data', () => {
   )
 })
 
-test('hiding a stopped member never allows the start of one that has lost writes', () => {
-  fc.assert(
+test('hiding a stopped member never allows the start of one that has lost writes', async () => {
+  await fc.assert(
     fc.property(ensembles, (stored) => {
       const others = stored.map(({ counter, isCut }) => (isCut ? up(counter) : down(counter)))
       return judgeStart(electionOf([up(1, CUT), ...others, down()]), 1).answer !== 'yes'

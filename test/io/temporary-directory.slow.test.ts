@@ -19,7 +19,7 @@ test('the watchdog removes a temporary directory after kill -9, and nothing besi
   const TMPDIR = join(scratchDirectory(), "my *: it's\n$HOME")
   mkdirSync(join(TMPDIR, 'zkops-test-other'), { recursive: true })
   const own = () => readdirSync(TMPDIR).filter((name) => name.startsWith('zkops-'))
-  const args = ['--import', 'tsx', '--input-type=module', '-e', PROGRAM]
+  const args = ['--input-type=module', '-e', PROGRAM]
   const child = spawn(process.execPath, args, { cwd: ROOT, env: { ...process.env, TMPDIR } })
   await once(child.stdout, 'data')
   expect(own()).toHaveLength(2)

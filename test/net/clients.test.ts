@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parseBody, parseSocketAddress, parseText, readConnections } from '../../src/net/observe/connections.ts'
 import { observeEnsemble } from '../../src/net/observe/ensemble.ts'
@@ -169,7 +169,7 @@ test('parses the watch summary and the watch list', () => {
   expect(seen).toEqual(['/a b 1', `/a b ${0xffffffffffffffffn}`, '/c 2'])
 })
 
-test('the parsers never throw on arbitrary input', { tags: ['slow'] }, () => {
+test('the parsers never throw on arbitrary input', { tags: ['slow'] }, async () => {
   expect([...linesOf('a\r\n\nb')]).toEqual(['a', '', 'b'])
   expect([...linesOf('')]).toEqual([])
   expect(['0x10', '16', -1, '-1', 1.5, '0x', null, '1e9', 2 ** 60].map(id64From)).toEqual([
@@ -180,7 +180,7 @@ test('the parsers never throw on arbitrary input', { tags: ['slow'] }, () => {
     1.5,
     ...Array(5).fill(null),
   ])
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ maxLength: 300 }), fc.string({ maxLength: 300 }), (a, b) => {
       text(` /1.2.3.4:5[1](${a})\n${b}`)
       dumpOfText(`SessionTracker dump:\n${a}\nephemeral nodes dump:\n${b}`)
@@ -189,7 +189,7 @@ test('the parsers never throw on arbitrary input', { tags: ['slow'] }, () => {
     }),
     { seed: 8, numRuns: 500 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.jsonValue(), (a, b) => {
       const all = [...parseBody({ connections: a, secure_connections: [b] } as Record<string, unknown>)]
       dumpOfBody({ expiry_time_to_session_ids: a, session_id_to_ephemeral_paths: b })

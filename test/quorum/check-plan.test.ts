@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { checkPlan, type QuorumPlan, type Step } from '../../src/quorum/check-plan.ts'
 import { counterexampleText } from '../../src/quorum/counterexample.ts'
@@ -192,8 +192,8 @@ const PLAN = fc
 test('plans with losses, observers, groups and empty disks are judged as brute force judges them', {
   tags: ['slow'],
   timeout: 1_200_000,
-}, () => {
-  fc.assert(
+}, async () => {
+  await fc.assert(
     fc.property(PLAN, (given) => {
       if (given !== undefined) expect(outcome(given)).toEqual(bruteForce(given))
     }),

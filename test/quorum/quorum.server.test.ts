@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { quorumMargin, votingGroups } from '../../src/config/quorum.ts'
 import { parseMembership } from '../../src/quorum/membership.ts'
@@ -43,7 +43,7 @@ const MEMBERSHIP = fc
 test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.5.10', '3.9.7'])(
   'quorums match the QuorumVerifier classes of %s',
   async (version) => {
-    const cases = fc.sample(MEMBERSHIP, { numRuns: FULL ? 3000 : 300, seed: 9 })
+    const cases = await fc.sample(MEMBERSHIP, { numRuns: FULL ? 3000 : 300, seed: 9 })
     const lines = cases.map((entries) =>
       entries
         .map((entry) => {
@@ -74,8 +74,8 @@ test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.
   },
 )
 
-test('failure tolerance and missing votes match an exhaustive search', () => {
-  for (const entries of fc.sample(MEMBERSHIP, { numRuns: FULL ? 1000 : 100, seed: 9 })) {
+test('failure tolerance and missing votes match an exhaustive search', async () => {
+  for (const entries of await fc.sample(MEMBERSHIP, { numRuns: FULL ? 1000 : 100, seed: 9 })) {
     const membership = parseMembership(entries)
     const universe = universeOf([membership])
     const system = quorumSystem(membership, universe)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseMembership } from '../../src/quorum/membership.ts'
 import { votersOf } from '../../src/quorum/quorum.ts'
@@ -42,7 +42,7 @@ test('an unfinished rollout is completed before the next one', () => {
 
 test('majority lists are safe exactly if no split of the members gives each a quorum, and a path always exists', {
   tags: ['slow'],
-}, () => {
+}, async () => {
   const ids = [1, 2, 3, 4, 5, 6, 7]
   const canSplit = (a: readonly number[], b: readonly number[]) =>
     Array.from({ length: 128 }, (_, side) => side).some(
@@ -51,7 +51,7 @@ test('majority lists are safe exactly if no split of the members gives each a qu
         2 * b.filter((id) => !(side & (1 << (id - 1)))).length > b.length,
     )
   const list = fc.subarray(ids, { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(list, list, (a, b) => {
       const verdict = judgeRollingChange({ from: parse(a.join()), to: parse(b.join()) })
       expect(verdict.safe).toBe(!canSplit(a, b))

@@ -7,7 +7,7 @@ const SCRIPT = `
   console.log(JSON.stringify(await freePorts(150, new Set())))`
 
 async function portsOf(worker: string): Promise<number[]> {
-  const preload = ['--require', join(ROOT, 'test/helpers/runner/sandbox-ports.cjs'), '--import=tsx']
+  const preload = ['--require', join(ROOT, 'test/helpers/runner/sandbox-ports.cjs')]
   const args = [...preload, '--input-type=module', '--eval', SCRIPT]
   const { stdout } = await run(process.execPath, args, { cwd: ROOT, env: { VITEST_POOL_ID: worker } })
   return JSON.parse(stdout)

@@ -92,9 +92,7 @@ describe('the steps of the workflow, with a mock of gh', { tags: ['slow'], timeo
   function runStep(root: string, job: string, variables: NodeJS.ProcessEnv = {}): SpawnSyncReturns<string> {
     const { jobs } = parse(readFileSync(join(ROOT, '.github/workflows/release.yml'), 'utf8'))
     const step = jobs[job].steps.find(({ run }: { run?: string }) => run?.includes('scripts/release/'))
-    // Unlike the workflow's Node, Node 20 cannot run TypeScript by itself.
-    const NODE_OPTIONS = Reflect.get(process.features, 'typescript') ? '' : '--import=tsx'
-    const env = { PATH: `${root}:${process.env.PATH}`, NODE_OPTIONS, GITHUB_REF_NAME: 'v1.2.3', ...variables }
+    const env = { PATH: `${root}:${process.env.PATH}`, GITHUB_REF_NAME: 'v1.2.3', ...variables }
     return spawnSync('sh', ['-ec', step.run], { cwd: root, env, encoding: 'utf8' })
   }
 

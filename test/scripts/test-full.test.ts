@@ -42,7 +42,7 @@ function run(
   root: string,
   ...args: string[]
 ): { status: number | null; stdout: string; stderr: string; ran: string[] } {
-  const command = ['--import', 'tsx', join(ROOT, 'scripts/test-full/main.ts'), ...args]
+  const command = [join(ROOT, 'scripts/test-full/main.ts'), ...args]
   // The variable would override the single worker, on which the order of the files depends.
   const env = { ...process.env, VITEST_MAX_WORKERS: undefined }
   const { status, stdout, stderr } = spawnSync(process.execPath, command, { cwd: root, env, encoding: 'utf8' })

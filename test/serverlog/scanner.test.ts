@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { explain } from '../../src/operations/meta/explain.ts'
 import { ADVICE } from '../../src/serverlog/advice/index.ts'
@@ -34,13 +34,13 @@ test('every rule has a searchable literal and declared codes', async () => {
   }
 })
 
-test('the search finds what indexOf finds, at every alignment', { tags: ['slow'] }, () => {
+test('the search finds what indexOf finds, at every alignment', { tags: ['slow'] }, async () => {
   const piece = fc.oneof(
     fc.constantFrom(...LITERALS),
     fc.constantFrom(...LITERALS).map((literal) => literal.slice(0, -1)),
     fc.string(),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
       const text = pieces.join('')
       const words = new Int32Array(Math.ceil(text.length / 4))
@@ -85,7 +85,7 @@ test('arbitrary mixtures of messages, wrappers and bytes give valid events', { t
   ]
   const piece = fc.oneof(fc.constantFrom(...LITERALS), fc.constantFrom(...fragments), fc.string({ unit: 'binary' }))
   await fc.assert(
-    fc.asyncProperty(fc.array(piece, { maxLength: 60 }), async (pieces) => {
+    fc.property(fc.array(piece, { maxLength: 60 }), async (pieces) => {
       const text = pieces.join('')
       for (const event of await scan(text)) {
         expect(event.line).toBeLessThanOrEqual(text.split(/\r\n?|\n/).length)

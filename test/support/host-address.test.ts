@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { attemptUnless, ZkopsError } from '../../src/support/errors.ts'
 import { hostAddressText, isHostAddress, parseHostAddress, requireLocalPaths } from '../../src/support/host-address.ts'
@@ -55,7 +55,7 @@ test('a connect string is not an address', () => {
   expect(['ssh:2181', 'docker', 'zk://zk1', undefined].filter(isHostAddress)).toEqual([])
 })
 
-test('whatever is accepted has only plain words, and survives a round trip', () => {
+test('whatever is accepted has only plain words, and survives a round trip', async () => {
   const scheme = fc.constantFrom('ssh', 'docker', 'kubectl', 'local')
   const rest = fc.string({ unit: fc.constantFrom(...'aab12-@:/.[] $\n', '/clientPort='), maxLength: 8 })
   const property = fc.property(scheme, rest, (name, text) => {
@@ -65,16 +65,16 @@ test('whatever is accepted has only plain words, and survives a round trip', () 
     const words = Object.values({ ...address, config: undefined }).filter((word) => word !== undefined)
     for (const word of words) expect(String(word)).toMatch(/^(?!-)[\w.@:-]+$/)
   })
-  fc.assert(property, { seed: 94, numRuns: 2000 })
+  await fc.assert(property, { seed: 94, numRuns: 2000 })
 })
 
-test('the name of a context survives a round trip', () => {
+test('the name of a context survives a round trip', async () => {
   const name = fc.string({ unit: fc.constantFrom(...'a-:/@ %&?=#+é😀'), maxLength: 8 }).map((rest) => `c${rest}`)
   const property = fc.property(name, (context) => {
     const address = { scheme: 'kubectl', namespace: 'zk', pod: 'zk-0', context, container: 'server' } as const
     expect(parseHostAddress(hostAddressText(address))).toEqual(address)
   })
-  fc.assert(property, { seed: 94, numRuns: 300 })
+  await fc.assert(property, { seed: 94, numRuns: 300 })
 })
 
 test('a path is never combined with an address or --sudo', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { lineDiff } from '../../src/support/line-diff.ts'
 
@@ -18,9 +18,9 @@ test.each([
   expect(diff(before, after)).toBe(expected)
 })
 
-test('both sides are equal without the added and removed lines', () => {
+test('both sides are equal without the added and removed lines', async () => {
   const lines = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(lines, lines, (before, after) => {
       const changes = lineDiff(before, after)
       const signed = (sign: string) => changes.filter((line) => line.sign === sign).map(({ text }) => text)

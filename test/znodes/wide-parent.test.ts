@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { timeText } from '../../src/render/log/txn-json.ts'
 import { foundLine } from '../../src/render/znode/text.ts'
@@ -21,7 +21,7 @@ test.each([0, 1, 4096, 4100])('%i packed znodes round-trip on every iteration', 
   expect([[...packed], [...packed]]).toEqual([znodes, znodes])
 })
 
-test('a long listing shows each time as its ISO form does', () => {
+test('a long listing shows each time as its ISO form does', async () => {
   const line = foundLine({ format: 'text', long: true }, { acls: undefined! })
   const edges = [0n, 1n, 59_999n, 3_599_999n, 86_399_999n, 86_400_000n, 253_402_300_799_999n, 253_402_300_800_000n]
   const times = fc.oneof(fc.constantFrom(...edges), fc.bigInt(-1n, 2n ** 28n), fc.bigInt(0n, 2n ** 48n), fc.bigInt())
@@ -29,7 +29,7 @@ test('a long listing shows each time as its ISO form does', () => {
     const expected = (timeText(mtime) ?? '-').replace('T', ' ').slice(0, 19)
     expect(line({ ...znode(0), stat: { ...znode(0).stat, mtime } })).toContain(` ${expected}  /p/a0`)
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  await fc.assert(property, { seed: 1, numRuns: 500 })
 })
 
 test.each([

@@ -1,9 +1,5 @@
 name: Set up
 description: Installs Node, the tools of the tests and the dependencies in a Debian container, and builds zkops.
-inputs:
-  node:
-    description: The major version of Node. The default is the one that the image and the packages contain.
-    default: "26"
 runs:
   using: composite
   steps:
@@ -20,7 +16,7 @@ runs:
         java-version: 25
     - uses: actions/setup-node@v7
       with:
-        node-version: ${{ inputs.node }}
+        node-version: 26
         cache: npm
     - uses: mamba-org/setup-micromamba@v3
       with:

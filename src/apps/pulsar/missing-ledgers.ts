@@ -29,8 +29,7 @@ export async function missingLedgers(
     const absentIds = required.filter((id) => !existingIds.has(id))
     const currentValues = await values.all(absentIds.map((id) => ledgerPath(storage.root, storage.layout, id)))
     const topicInfo = TOPIC.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
-    // 'zstd' stands for compressed metadata that this release of Node cannot read.
-    const stillRequiredIds = new Set(topicInfo === null || topicInfo === 'zstd' ? [] : requiredLedgers(topicInfo))
+    const stillRequiredIds = new Set(topicInfo === null ? [] : requiredLedgers(topicInfo))
     const ledgers = absentIds.filter((id, i) => currentValues[i] === 'missing' && stillRequiredIds.has(id))
     if (ledgers.length === 0) return []
     const message = `topic ${topic.name} has ${plural(ledgers.length, 'ledger')} that BookKeeper at ${storage.root.path} lacks, starting with ledger ${ledgers[0]}`
@@ -57,7 +56,7 @@ export async function checkCursorLedgers(
   const reportIfStillMissing = async (topic: string, { node, id }: CursorLedger): Promise<void> => {
     if ((await values.one(ledgerPath(storage.root, storage.layout, id))) !== 'missing') return
     const cursorInfo = CURSOR.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
-    if (cursorInfo === null || cursorInfo === 'zstd' || cursorInfo.cursorLedger !== String(id)) return
+    if (cursorInfo === null || cursorInfo.cursorLedger !== String(id)) return
     const message = `cursor ${urlDecode(node.name)} of topic ${topic} keeps its position in ledger ${id}, which BookKeeper at ${storage.root.path} lacks: acknowledged messages can be delivered again`
     report.add('pulsar.cursor-ledger-missing', 'warning', message, { path: node.path, evidence: { ledger: id } })
   }

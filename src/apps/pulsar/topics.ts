@@ -8,7 +8,6 @@ import {
 import { topicName, urlDecode } from '../../formats/payload/pulsar-topic.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import type { Count } from '../../support/json-types.ts'
-import { plural } from '../../support/plural.ts'
 import { type Context, parseValue } from '../application.ts'
 import type { Format } from '../format.ts'
 import type { TreeNode } from '../node.ts'
@@ -47,13 +46,12 @@ export interface CursorLedger {
   readonly id: ExactInteger
 }
 
-/** This format and `CURSOR` return 'zstd' for compressed metadata that this release of Node cannot read. */
-export const TOPIC: Format<ManagedLedgerInfo | 'zstd'> = {
+export const TOPIC: Format<ManagedLedgerInfo> = {
   name: 'the metadata of a Pulsar topic',
   parse: (bytes) => decodeManagedInfo('Topic', bytes),
 }
 
-export const CURSOR: Format<ManagedCursorInfo | 'zstd'> = {
+export const CURSOR: Format<ManagedCursorInfo> = {
   name: 'the metadata of a Pulsar cursor',
   parse: (bytes) => decodeManagedInfo('Cursor', bytes),
 }
@@ -80,14 +78,10 @@ export async function readTopics(
 ): Promise<readonly StoredTopic[]> {
   const prefixLength = root.below('managed-ledgers/').length
   const cursorNodes = nodes.map((node) => node.sortedChildren())
-  const [{ summaries, compressedCount }, { positions, cursorLedgerIds }] = await Promise.all([
+  const [summaries, { positions, cursorLedgerIds }] = await Promise.all([
     readSummaries(nodes, context),
     readCursors(cursorNodes.flat(), context),
   ])
-  if (compressedCount > 0) {
-    const message = `the ledgers of ${plural(compressedCount, 'topic')} of Pulsar at ${root.path} were not checked: their metadata is compressed with zstd`
-    context.report.notChecked(root.path, message, 'Run zkops on Node 22.15 or later.')
-  }
 
   return nodes.flatMap((node, i) => {
     const summary = summaries[i]
@@ -107,22 +101,20 @@ export async function readTopics(
 
 type LedgerSummary = Pick<Topic, 'ledgers' | 'bytes'> & Pick<StoredTopic, 'required'>
 
-/** `summaries` is indexed like `nodes`. A topic that has been deleted has none. */
+/** The result is indexed like `nodes`. A topic that has been deleted has none. */
 async function readSummaries(
   nodes: readonly TreeNode[],
   { values, report }: Context,
-): Promise<{ summaries: readonly (LedgerSummary | undefined)[]; compressedCount: number }> {
+): Promise<readonly (LedgerSummary | undefined)[]> {
   const paths = nodes.map(({ path }) => path)
   const summaries: LedgerSummary[] = []
-  let compressedCount = 0
   await values.each(paths, (value, i) => {
     const topicInfo = parseValue(report, paths[i]!, value ?? new Uint8Array(), TOPIC)
     if (topicInfo === undefined) return
-    if (topicInfo === 'zstd') compressedCount++
-    if (topicInfo === 'zstd' || topicInfo === null) summaries[i] = { ledgers: null, bytes: null, required: [] }
+    if (topicInfo === null) summaries[i] = { ledgers: null, bytes: null, required: [] }
     else summaries[i] = { ...summarizeLedgers(topicInfo), required: requiredLedgers(topicInfo) }
   })
-  return { summaries, compressedCount }
+  return summaries
 }
 
 /** Both maps are keyed by the path of the cursor. */
@@ -140,7 +132,7 @@ async function readCursors(nodes: readonly TreeNode[], { values, report }: Conte
     if (bytesOf(value)?.length === 0) return
     const path = paths[i]!
     const cursorInfo = parseValue(report, path, value, CURSOR)
-    if (!cursorInfo || cursorInfo === 'zstd') return
+    if (!cursorInfo) return
     if (cursorInfo.markDeleteLedger) positions.set(path, ledgerId(cursorInfo.markDeleteLedger))
     const hasCursorLedger = Number(cursorInfo.cursorLedger) >= 0
     if (hasCursorLedger) cursorLedgerIds.set(path, ledgerId(cursorInfo.cursorLedger))

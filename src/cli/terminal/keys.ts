@@ -1,5 +1,5 @@
 /*
- * Decodes the keys that a terminal sends. readline.emitKeypressEvents is not used because, on Node 20, it reports parts of
+ * Decodes the keys that a terminal sends. readline.emitKeypressEvents is not used because it reports parts of
  * escape sequences as typed characters: the terminal reply ESC [?62;c gives "6", "2", ";" and "c", and an arrow key after
  * an incomplete sequence gives "[" and "A". test/cli/screen.test.ts has both cases.
  */

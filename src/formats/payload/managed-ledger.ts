@@ -58,30 +58,26 @@ const HEADER_BYTES = 6
 
 type Decompress = (bytes: Uint8Array, size: number) => Uint8Array | null
 
-/** Node supports zstd from 22.15. */
-const { zstdDecompressSync } = zlib as { zstdDecompressSync?: typeof zlib.inflateSync }
-
 const CODECS: Readonly<Record<string, Decompress>> = {
   NONE: (bytes) => bytes,
   LZ4: decodeLz4Block,
   // Pulsar flushes the stream but does not finish it.
   ZLIB: (bytes, size) => zlib.inflateSync(bytes, { finishFlush: zlib.constants.Z_SYNC_FLUSH, maxOutputLength: size }),
   SNAPPY: (bytes, size) => decodeSnappyBlock(bytes, 0, size),
-  ZSTD: (bytes, size) => zstdDecompressSync!(bytes, { maxOutputLength: size }),
+  ZSTD: (bytes, size) => zlib.zstdDecompressSync(bytes, { maxOutputLength: size }),
 }
 
-/** Returns null for a malformed value, and `zstd` for one that this release of Node cannot decompress. */
+/** Returns null for a malformed value. */
 export function decodeManagedInfo<Name extends 'Topic' | 'Cursor'>(
   name: Name,
   data: Uint8Array,
-): Messages[Name] | 'zstd' | null {
+): Messages[Name] | null {
   const isCompressed = data.length >= HEADER_BYTES && MAGIC.every((byte, i) => data[i] === byte)
   if (!isCompressed) return decode(name, data)
   const end = HEADER_BYTES + new DataView(data.buffer, data.byteOffset).getUint32(MAGIC.length)
   const header = decode('Compression', data.subarray(HEADER_BYTES, end))
   if (header === null || header.size < 0 || header.size > MAX_DECOMPRESSED_BYTES) return null
   if (header.size === 0) return decode(name, new Uint8Array())
-  if (header.codec === 'ZSTD' && zstdDecompressSync === undefined) return 'zstd'
   try {
     const message = CODECS[header.codec]?.(data.subarray(end), header.size)
     return message?.length === header.size ? decode(name, message) : null

@@ -7,15 +7,22 @@ import type { Invocation } from './command.ts'
 
 type Stdin = 'ignore' | 'pipe'
 
+export interface Spawned {
+  readonly child: ChildProcess
+  /** Why the process did not start. Call it at once if the child has no pid. */
+  startError(): Promise<unknown>
+}
+
 /** Loads the function that starts a command of the user, a supervisor or a platform. */
-export async function commandStarter(): Promise<(invocation: Invocation, stdin: Stdin) => ChildProcess> {
+export async function commandStarter(): Promise<(invocation: Invocation, stdin: Stdin) => Spawned> {
   const { execa } = await import('execa')
   const options = { reject: false, buffer: false, cleanup: false, detached: true, env: { RES_OPTIONS } } as const
   return ({ program, args }, stdin) =>
     withoutInheritedDescriptors([stdin, 'pipe', 'pipe'], (stdio) => {
       // The types of execa do not allow numeric descriptors after the third entry.
       const descriptors = stdio as readonly unknown[] as ['pipe', 'pipe', 'pipe']
-      return execa(program, args, { ...options, stdio: descriptors }) as ChildProcess
+      const subprocess = execa(program, args, { ...options, stdio: descriptors })
+      return { child: subprocess.nodeChildProcess, startError: () => subprocess }
     })
 }
 

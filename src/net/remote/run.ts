@@ -15,7 +15,7 @@ import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import { ensureWatchdog } from '../../support/watchdog.ts'
 import type { Invocation, MemberCommand } from './command.ts'
-import { commandStarter, spawnGroup } from './process-group.ts'
+import { commandStarter, type Spawned, spawnGroup } from './process-group.ts'
 import { RunningCommand } from './running-command.ts'
 import { openSession, SESSION_WAIT } from './shared-ssh.ts'
 
@@ -81,8 +81,9 @@ async function runInSession(
   const session = await openSession(command, options.signal)
   let child: ChildProcess | undefined
   try {
-    child = spawnCommand(command, session.invocation, options, spawn)
-    if (child.pid === undefined) throw cannotStartError(command.text, await awaitSpawnError(child))
+    const spawned = spawnCommand(command, session.invocation, options, spawn)
+    child = spawned.child
+    if (child.pid === undefined) throw cannotStartError(command.text, await spawned.startError())
     const result = await new RunningCommand(child, child.pid, options, timer).complete()
     if (session.wasRefused(result.output)) return 'refused'
     const connectionErrors = await session.connectionErrors(result.exitCode)
@@ -93,9 +94,10 @@ async function runInSession(
   }
 }
 
-function spawnScript(invocation: Invocation, stdin: 'ignore' | 'pipe'): ChildProcess {
+function spawnScript(invocation: Invocation, stdin: 'ignore' | 'pipe'): Spawned {
   ensureWatchdog()
-  return spawnGroup(invocation, stdin, true)
+  const child = spawnGroup(invocation, stdin, true)
+  return { child, startError: () => new Promise((resolve) => child.once('error', resolve)) }
 }
 
 function spawnCommand(
@@ -103,7 +105,7 @@ function spawnCommand(
   invocation: Invocation,
   { input }: RunOptions,
   spawn: typeof spawnScript,
-): ChildProcess {
+): Spawned {
   const withMergedOutput = {
     program: 'sh',
     args: ['-c', 'exec "$@" 2>&1', 'sh', invocation.program, ...invocation.args],
@@ -118,11 +120,6 @@ function spawnCommand(
 /** The last lines of error output, joined into one short line. */
 export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-SUMMARY_LINES).join('; ').slice(-MAX_SUMMARY_CHARS)
-}
-
-/** Returns why a process did not start. An execa process resolves to the error, and a plain one emits it. */
-function awaitSpawnError(child: ChildProcess): Promise<unknown> {
-  return new Promise((resolve) => ('then' in child ? resolve(child) : child.once('error', resolve)))
 }
 
 function cannotStartError(text: string, cause: unknown): ZkopsError {

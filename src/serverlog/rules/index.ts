@@ -6,7 +6,7 @@
  * incidents.
  *
  * To add a cause, add its rule and code, and an incident in test/helpers/incidents/.
- * `node --import tsx scripts/incidents/main.ts NAME` records that incident on real servers.
+ * `node scripts/incidents/main.ts NAME` records that incident on real servers.
  */
 
 import { CLIENT_LITERALS } from './client.ts'

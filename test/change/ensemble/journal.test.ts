@@ -199,7 +199,7 @@ test('the lock admits one process at a time, and is taken over from a killed own
   expect(await locked).toBe(2)
   expect(await withEnsembleLock('prod', async () => 3)).toBe(3)
 
-  const child = spawn(process.execPath, ['--import=tsx', join(ROOT, 'test/helpers/cli/hold-lock.ts'), 'prod'])
+  const child = spawn(process.execPath, [join(ROOT, 'test/helpers/cli/hold-lock.ts'), 'prod'])
   await new Promise<void>((resolve, reject) => {
     child.stdout.once('data', () => resolve())
     child.once('close', () => reject(new Error('it ended')))

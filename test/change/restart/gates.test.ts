@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { configText, sameConfig } from '../../../src/change/restart/config-text.ts'
 import { blockedBy } from '../../../src/change/restart/gates.ts'
@@ -143,9 +143,9 @@ const SPEC: fc.Arbitrary<Spec> = fc
     return { states: letters, observers: own, more }
   })
 
-test('a member that passes the gates is never needed for a quorum', { tags: ['slow'] }, () => {
+test('a member that passes the gates is never needed for a quorum', { tags: ['slow'] }, async () => {
   let passed = 0
-  fc.assert(
+  await fc.assert(
     fc.property(SPEC, (spec) => {
       const view = rollView(spec)
       const ids = all(spec)

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { MAX_PAIRS } from '../../../src/change/znodes/counter-plan.ts'
 import { withSession } from '../../../src/net/client/session.ts'
@@ -188,7 +188,9 @@ describe.each(FULL ? ['3.4.14', '3.6.4', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (
       // The model counts the creates under each znode.
       const counters = new Map([[root, 0]])
       await java.create(root)
-      for (const [i, { parent, kind, count, acl }] of fc.sample(step, { seed, numRuns: FULL ? 300 : 40 }).entries()) {
+      for (const [i, { parent, kind, count, acl }] of (
+        await fc.sample(step, { seed, numRuns: FULL ? 300 : 40 })
+      ).entries()) {
         const above = [...counters.keys()][parent % counters.size]!
         const counter = counters.get(above)!
         counters.set(above, counter + (kind === 'deleted' ? count : 1))

@@ -1,5 +1,5 @@
 /* Compares the rule for x509 identities with the JVM's X500Principal. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { subjectFault } from '../../../src/change/znodes/x509-name.ts'
 import { runJava } from '../../helpers/oracles/zookeeper.ts'
@@ -47,7 +47,7 @@ async function identitiesOf(names: readonly string[]): Promise<readonly string[]
 const withHexEscapes = (given) => given.replaceAll('\\\\', '\\5C').replace(/\\? /g, '\\20')
 
 test('accepts the names that Java prints, and refuses those that it would print differently', async () => {
-  const typed = ['CN=a \\00', 'O=\\00\\\\,C=a', ...fc.sample(name, { seed: SEED, numRuns: 5000 })]
+  const typed = ['CN=a \\00', 'O=\\00\\\\,C=a', ...(await fc.sample(name, { seed: SEED, numRuns: 5000 }))]
   const identities = await identitiesOf(typed)
   const presentable = identities.filter((identity) => identity !== 'invalid')
   expect(presentable.length).toBeGreaterThan(1000)

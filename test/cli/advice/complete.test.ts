@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { completeResult, completeText } from '../../../src/cli/advice/complete.ts'
 import { programWords, selectorOfRejected } from '../../../src/cli/advice/invocation.ts'
@@ -172,7 +172,7 @@ test('the next command of a finding that names its host gets no target', () => {
   expect(completeResult(finding, RUNS.inventory)).toEqual({ ...finding, remedy: `${finding.remedy} --ensemble prod` })
 })
 
-test('completing a text twice changes nothing, and never removes a character', () => {
+test('completing a text twice changes nothing, and never removes a character', async () => {
   const pieces = fc.constantFrom(
     ...['zkops ', 'data repair', 'roll restart', 'znode get', ' --member 2', ' --yes', ' /a', " 'a b'", ' --'],
     ...[' to', ' run: ', '"', "'", '. ', '(', ')', '\n', ' '],
@@ -183,7 +183,7 @@ test('completing a text twice changes nothing, and never removes a character', (
     expect(completeText(completed, RUNS.inventory)).toBe(completed)
     expect(completed.replace(/ --ensemble prod| --member ID/g, '')).toBe(text)
   })
-  fc.assert(property, { seed: 1, numRuns: 2000 })
+  await fc.assert(property, { seed: 1, numRuns: 2000 })
 })
 
 test.each([

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { describeInterface } from '../../../scripts/interface/describe.ts'
 import { completeResult, completeText, DATA_FIELDS } from '../../../src/cli/advice/complete.ts'
@@ -27,16 +27,16 @@ const sentences = fc.constantFrom(
   (word) => `The server's copy of ${word} differs from the members' (zkops ensemble divergence). ${NEEDS_HOSTS}`,
 )
 
-test('a quoted word is kept, also if the run knows nothing about it', () => {
+test('a quoted word is kept, also if the run knows nothing about it', async () => {
   const property = fc.property(runs, sentences, fc.oneof(paths, hostileValue), (run, sentence, text) => {
     const complete = (words) => completeText(words, run)
     const expected = complete(sentence(quoted(HARMLESS))).replaceAll(quoted(HARMLESS), () => quoted(text))
     expect(complete(sentence(quoted(text)))).toBe(expected)
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
 })
 
-test('a path without quotes is kept if the result or the command line has it', () => {
+test('a path without quotes is kept if the result or the command line has it', async () => {
   const property = fc.property(runs, paths, fc.boolean(), (run, path, isTyped) => {
     const remedyFor = (name) => {
       const remedy = `${name}/child is in the way. Run "zkops znode ls ${quoted(name)}", or set exec in zkops.yaml.`
@@ -48,25 +48,25 @@ test('a path without quotes is kept if the result or the command line has it', (
       .replace(HARMLESS, () => path)
     expect(remedyFor(path)).toBe(expected)
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
 })
 
-test('the message of an error keeps an argument as it was typed', () => {
+test('the message of an error keeps an argument as it was typed', async () => {
   const property = fc.property(runs, hostileValue, (run, argument) => {
     const argv = [argument]
     const advice = (text, userText) => completeText(text, { ...run, argv, userText })
     const error = new ZkopsError('input.unreadable', `${argument} cannot be read`)
     expect(describeError(error, { bin: 'zkops', argv, advice }).json.error.message).toBe(error.message)
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
 })
 
-test('a decoded value is kept, whatever its keys are called', () => {
+test('a decoded value is kept, whatever its keys are called', async () => {
   const property = fc.property(runs, hostileDocument, (run, document) => {
     const result = { decoded: { value: { ...document, nested: [document] } }, evidence: document }
     expect(completeResult(result, run)).toBe(result)
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
 })
 
 test('every part of a result whose keys are open is a data field', { tags: ['slow'] }, async () => {
@@ -77,8 +77,8 @@ test('every part of a result whose keys are open is a data field', { tags: ['slo
   expect([...others].sort()).toEqual(['config-explain', 'config-profiles', 'health-canary', 'inventory', 'schema'])
 })
 
-test('a shell passes the words of a completed command to zkops, and runs nothing else', () => {
-  const texts = fc.sample(fc.oneof(paths, hostileValue), OPTIONS)
+test('a shell passes the words of a completed command to zkops, and runs nothing else', async () => {
+  const texts = await fc.sample(fc.oneof(paths, hostileValue), OPTIONS)
   const lines = texts.map((text) => completeText(`zkops znode set /a ${quoted(text)}`, RUNS.address))
   const script = `zkops() { printf '%s\\n' "$@"; }\n${lines.join('\n')}\n`
   const cwd = scratchDirectory()

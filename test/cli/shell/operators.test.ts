@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { operatorPosition, splitAtOperator, wildcardIndex } from '../../../src/cli/shell/operators.ts'
 import { POSIX_SYNTAX, ZKCLI_SYNTAX } from '../../../src/support/shell-words.ts'
@@ -33,7 +33,7 @@ test.each([
   expect(wildcardIndex(line, ZKCLI_SYNTAX)).toBe(index)
 })
 
-test('each word of a line has its typed form', () => {
+test('each word of a line has its typed form', async () => {
   const property = fc.property(
     fc.stringMatching(/^[a |>*"'\\]*$/),
     fc.constantFrom(POSIX_SYNTAX, ZKCLI_SYNTAX),
@@ -43,5 +43,5 @@ test('each word of a line has its typed form', () => {
       expect(typedWords.filter(({ text, at }) => !line.startsWith(text, at))).toEqual([])
     },
   )
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })

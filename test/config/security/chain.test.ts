@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { matchesHost } from '../../../src/config/security/certificate-names.ts'
 import { readDetails } from '../../../src/formats/keystore/extensions.ts'
@@ -34,7 +34,7 @@ test.each([
   expect([true, false].map((asHttps) => matchesHost(certificate, '192.0.2.1', asHttps))).toEqual([https, own])
 })
 
-test('a damaged certificate is decoded or rejected with RangeError', () => {
+test('a damaged certificate is decoded or rejected with RangeError', async () => {
   const spec = authority(
     ROOT_CA,
     'nameConstraints=permitted;DNS:a,excluded;IP:10.0.0.0/255.0.0.0',
@@ -54,5 +54,5 @@ test('a damaged certificate is decoded or rejected with RangeError', () => {
       return error instanceof RangeError
     }
   })
-  fc.assert(damage, { seed: SEED, numRuns: 500 })
+  await fc.assert(damage, { seed: SEED, numRuns: 500 })
 })

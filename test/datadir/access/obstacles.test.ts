@@ -1,5 +1,5 @@
 /* The rules that server-user.hosts.test.ts checks against real servers, on synthetic evidence. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
 import { parseListing } from '../../../src/datadir/access/ls-listing.ts'
@@ -86,13 +86,13 @@ const HIDINGS = [
   (start) => files(start).map((file) => Object.assign(file, { readable: UNKNOWN, writable: UNKNOWN })),
 ]
 
-test('hiding evidence never gives a yes about a fault, and never a no about a healthy server', () => {
+test('hiding evidence never gives a yes about a fault, and never a no about a healthy server', async () => {
   const property = fc.property(fc.constantFrom(...CASES), fc.subarray(HIDINGS), ([, changes, expected], hidings) => {
     const { obstacles, unknowns } = judged(...changes, ...hidings)
     if (expected !== '') expect(obstacles.length + unknowns.length).toBeGreaterThan(0)
     else expect(obstacles).toEqual([])
   })
-  fc.assert(property, { seed: SEED, numRuns: 500 })
+  await fc.assert(property, { seed: SEED, numRuns: 500 })
 })
 
 test.each([
@@ -141,7 +141,7 @@ test('a missing mount is an obstacle even if the server can write to the mount p
   expect(judged(unmount).obstacles).toMatchObject([{ code: 'data.missing', effect: 'fails' }])
 })
 
-test('an old listing shows no obstacle in the files of one user, whatever its name', () => {
+test('an old listing shows no obstacle in the files of one user, whatever its name', async () => {
   const name = fc.oneof(fc.stringMatching(/^[a-z_][a-z\d-]{0,8}$/), fc.nat().map(String))
   const property = fc.property(name, name, fc.string(), (user, group, noise) => {
     const entry = (mode, file) => `${mode} 1 ${user} ${group} 10 Jan  1 00:00 ${file}`
@@ -151,5 +151,5 @@ test('an old listing shows no obstacle in the files of one user, whatever its na
     expect(dataDir.dataFiles).toHaveLength(1)
     expect(judgeStart({ ...evidence(), snapshots: dataDir, logs: dataLogDir }).obstacles).toEqual([])
   })
-  fc.assert(property, { seed: SEED })
+  await fc.assert(property, { seed: SEED })
 })

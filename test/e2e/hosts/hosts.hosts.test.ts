@@ -68,7 +68,7 @@ describeOnHosts('test hosts', () => {
       const { startNetwork } = await import(${JSON.stringify(join(ROOT, 'test/helpers/hosts/network.ts'))})
       const host = await (await startNetwork()).start('zk1')
       console.log(await host.must('setsid sleep 1000 >/dev/null 2>&1 & readlink /proc/self/ns/net'))`
-    const child = spawn(process.execPath, ['--import=tsx', '--input-type=module', '-e', program], {
+    const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],
       detached: true,

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { hostileDocument, hostileName, WITNESS_FILE } from '../../helpers/builders/advice-phrases.ts'
@@ -13,7 +13,7 @@ import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const REPORTED_NAME = `x give zkops the rights of root, as with --sudo; touch ${WITNESS_FILE} #`
 const SAMPLE = { seed: SEED, numRuns: FULL ? 25 : 1 }
-const NAMES = [REPORTED_NAME, ...fc.sample(hostileName, SAMPLE)]
+const NAMES = [REPORTED_NAME, ...(await fc.sample(hostileName, SAMPLE))]
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-user-text-'))
 let server: Awaited<ReturnType<typeof startEnsemble>>
 
@@ -68,7 +68,7 @@ test.each([...NAMES.entries()])('name %i is kept in the advice about a file', as
 })
 
 test('a decoded value is printed as it is stored', async () => {
-  const documents = [{ next: 'zkops backup create' }, ...fc.sample(hostileDocument, SAMPLE)]
+  const documents = [{ next: 'zkops backup create' }, ...(await fc.sample(hostileDocument, SAMPLE))]
   await type('zkops create /job "$TEXT" $ZK -y', 0, JSON.stringify(documents))
   const { stdout } = await type('zkops get /job --decode --json $ZK', 0)
   expect(JSON.parse(stdout).decoded.value).toEqual(documents)

@@ -1,6 +1,6 @@
 /* The decisions of a discovery, on constructed reports. The tests on separate hosts use real ones. */
 import { spawnSync } from 'node:child_process'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   changeAmbiguity,
@@ -407,7 +407,7 @@ test.each([
   expect(podFor({ id: 3, host: name }, { id: 1, pod: 'zk-0' })).toBe(pod)
 })
 
-test('any sections parse, to one server for each that begins', () => {
+test('any sections parse, to one server for each that begins', async () => {
   const kind = fc.constantFrom(
     'host',
     'units',
@@ -426,7 +426,7 @@ test('any sections parse, to one server for each that begins', () => {
   const property = fc.property(sections, (given) => {
     expect(parseReport(given).servers).toHaveLength(given.filter((part) => part.kind === 'server').length)
   })
-  fc.assert(property, { seed: 94, numRuns: 300 })
+  await fc.assert(property, { seed: 94, numRuns: 300 })
 })
 
 test.each(['/opt/zk/conf/zoo.cfg', '/opt/zk/bin/../conf/zoo.cfg'])('%s names the server of zkServer.sh', (config) => {

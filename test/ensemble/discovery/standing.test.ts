@@ -1,5 +1,5 @@
 /* Whether the server that an address names is a member, on constructed reports. The tests on hosts use real ones. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { withOptions } from '../../../src/config/inventory/build-target.ts'
 import { baseOfDiscovery } from '../../../src/ensemble/discovery/inventory.ts'
@@ -112,7 +112,7 @@ describe('the named server', () => {
   })
 })
 
-test('a name gets only its own addresses, whichever names do not resolve', () => {
+test('a name gets only its own addresses, whichever names do not resolve', async () => {
   const name = fc.record({ count: fc.nat(3), canonical: fc.constantFrom('', '.example.org', '-real') })
   const property = fc.property(fc.array(name, { maxLength: 12 }), (names) => {
     const addresses = names.map(({ count }, i) => Array.from({ length: count }, (_, j) => `10.0.${i}.${j}`))
@@ -127,5 +127,5 @@ test('a name gets only its own addresses, whichever names do not resolve', () =>
       expect(addressesFor(`zk${i}`, server)).toEqual(isRecognizable ? addresses[i] : [])
     }
   })
-  fc.assert(property, { seed: 108, numRuns: 200 })
+  await fc.assert(property, { seed: 108, numRuns: 200 })
 })

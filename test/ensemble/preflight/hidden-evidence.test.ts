@@ -1,6 +1,6 @@
 /* Hiding evidence never gives a yes about a fault, and never a no about a healthy member. The probes are mocks. */
 import { X509Certificate } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, test, vi } from 'vitest'
 import { probeElectionPort } from '../../../src/ensemble/network/election-port.ts'
 import { readStores } from '../../../src/ensemble/security/stores.ts'
@@ -138,11 +138,11 @@ async function answersAbout(fault, hidden: readonly string[], usesTls: boolean) 
   return answers.filter(({ server }) => server === 1 || server === null)
 }
 
-function forHidings(check: (hidden: readonly string[]) => Promise<void>): Promise<void> {
+async function forHidings(check: (hidden: readonly string[]) => Promise<void>): Promise<void> {
   const all = Object.keys(HIDINGS)
   const subsets = fc.oneof(fc.subarray(all, { maxLength: 4 }), fc.subarray(all))
   const examples = [[], ...all.map((name) => [name])].map((hidden) => [hidden])
-  return fc.assert(fc.asyncProperty(subsets, check), { examples, numRuns: FULL ? 2000 : 20 })
+  await fc.assert(fc.property(subsets, check), { examples, numRuns: FULL ? 2000 : 20 })
 }
 
 const CASES = Object.entries(FAULTS).flatMap(([question, faults]) =>

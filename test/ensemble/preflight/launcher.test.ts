@@ -1,6 +1,6 @@
 /* The comparison of command lines. test/e2e/hosts/next-flags.hosts.test.ts predicts them with real launchers. */
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { firstRefusal } from '../../../src/ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../../src/ensemble/preflight/judge.ts'
@@ -78,10 +78,10 @@ test("no change between the recorded launchers of Apache's releases is reported"
   expect(new Set(verdicts)).toEqual(new Set(['yes']))
 })
 
-test('a command line passes against itself, and never without one of its properties', () => {
+test('a command line passes against itself, and never without one of its properties', async () => {
   const property = fc.tuple(fc.stringMatching(/^site\.[a-z]{1,5}$/), fc.string())
   const properties = fc.uniqueArray(property, { minLength: 1, selector: ([name]) => name })
-  fc.assert(
+  await fc.assert(
     fc.property(properties, (entries) => {
       const flags = entries.map(([name, value]) => `-D${name}=${value}`)
       expect([verdict(judge(flags, flags)), verdict(judge(flags, flags.slice(1)))]).toEqual(['yes', 'no'])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { PortAnswer } from '../../../src/ensemble/client-ports/check.ts'
 import { judgePort } from '../../../src/ensemble/client-ports/judge.ts'
@@ -63,9 +63,9 @@ function replay(txns: readonly number[], epoch: number): DataSample {
   return { ...at(epoch * 2 ** 32 + txns.length, root.numChildren), parents: { '/': root } }
 }
 
-test('no workload looks like a loss, and a new epoch hides no lost creation', () => {
+test('no workload looks like a loss, and a new epoch hides no lost creation', async () => {
   const txns = fc.array(fc.integer({ min: -50, max: 50 }))
-  fc.assert(
+  await fc.assert(
     fc.property(txns, txns, (earlier, later) => {
       expect(compareData(replay(earlier, 1), replay([...earlier, ...later], 2), []).answer).not.toBe('no')
       expect(compareData(replay([...earlier, 1, ...later], 1), replay(earlier, 2), []).answer).toBe('no')

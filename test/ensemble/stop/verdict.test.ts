@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { firstRefusal, REFUSALS } from '../../../src/ensemble/preflight/answer.ts'
 import { judgeMember } from '../../../src/ensemble/preflight/judge.ts'
@@ -158,12 +158,12 @@ const HIDINGS = [
 test.each([
   ['yes', UNSAFE],
   ['no', SAFE],
-])('hidden evidence never turns the answer into %s', (wrong, cases) => {
+])('hidden evidence never turns the answer into %s', async (wrong, cases) => {
   const states = fc.constantFrom(...Object.keys(cases))
   const property = fc.property(states, fc.subarray(HIDINGS), (name, hidings) => {
     expect(judgeStop(memberAfter([...cases[name], ...hidings])).answer).not.toBe(wrong)
   })
-  fc.assert(property, { seed: SEED, numRuns: 400 })
+  await fc.assert(property, { seed: SEED, numRuns: 400 })
 })
 
 test.each([

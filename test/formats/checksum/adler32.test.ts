@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
 import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
@@ -8,8 +8,8 @@ test('known values', () => {
   expect(adler32(Buffer.from('Wikipedia'))).toBe(0x11e60398)
 })
 
-test('equals the definition, for any bytes, lengths and starts', () => {
-  fc.assert(
+test('equals the definition, for any bytes, lengths and starts', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 9000 }), fc.nat(0xfff0), fc.nat(0xfff0), (bytes, a, b) => {
       const start = b * 65536 + a
       expect(adler32(bytes, start)).toBe(slowAdler32(bytes, start))

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
 import { decodeSnappyBlock, snappyDecoder } from '../../../src/formats/compression/snappy.ts'
@@ -65,8 +65,8 @@ describe('bad input', () => {
       }
     }
   })
-  test('random blocks never exceed their declared size', { tags: ['slow'] }, () => {
-    fc.assert(
+  test('random blocks never exceed their declared size', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         try {
           expect(decodeSnappyBlock(bytes).length).toBeLessThanOrEqual(bytes.length * 64)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { FormatError } from '../../../src/formats/errors.ts'
 import { type JuteReader, juteReader } from '../../../src/formats/jute/reader.ts'
@@ -17,8 +17,8 @@ const field: fc.Arbitrary<Field> = fc.oneof(
   fc.record({ kind: fc.constant('buffer' as const), value: fc.option(fc.uint8Array({ maxLength: 600 })) }),
 )
 
-test('reads back what was written, with no bytes left', () => {
-  fc.assert(
+test('reads back what was written, with no bytes left', async () => {
+  await fc.assert(
     fc.property(fc.array(field, { maxLength: 30 }), (fields) => {
       const writer = juteWriter()
       for (const { kind, value } of fields) (writer[kind] as (value: unknown) => void)(value)
@@ -30,9 +30,9 @@ test('reads back what was written, with no bytes left', () => {
   )
 })
 
-test('text is written as a buffer of its UTF-8 bytes', { tags: ['slow'] }, () => {
+test('text is written as a buffer of its UTF-8 bytes', { tags: ['slow'] }, async () => {
   const text = fc.tuple(fc.string({ maxLength: 300, size: 'max' }), fc.string({ unit: 'binary' }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text.map((parts) => parts.join(''))), (texts) => {
       const [direct, encoded] = [juteWriter(), juteWriter()]
       for (const one of texts) {

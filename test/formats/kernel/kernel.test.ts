@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { createKernel, createWasmKernel } from '../../../src/formats/kernel/create.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS } from '../../../src/formats/kernel/kernel.ts'
@@ -34,8 +34,8 @@ test('SIMD is available on the tested runtimes', () => {
 })
 
 describe.each(kernels)('%s', (_name, kernel) => {
-  test('adler32', () => {
-    fc.assert(
+  test('adler32', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 12_000 }),
         fc.nat(0xfff0),
@@ -56,9 +56,9 @@ describe.each(kernels)('%s', (_name, kernel) => {
     expect(kernel.adler32(FIRST_FREE, most.length, 0xfff0fff0)).toBe(slowAdler32(most, 0xfff0fff0))
   })
 
-  test('find: returns the first occurrence, like indexOf', () => {
+  test('find: returns the first occurrence, like indexOf', async () => {
     const alphabet = fc.constantFrom(0, 47, 97, 98)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(alphabet, { maxLength: 300 }),
         fc.array(alphabet, { minLength: 2, maxLength: 40 }),
@@ -227,7 +227,7 @@ describe.each(kernels)('%s', (_name, kernel) => {
   })
 })
 
-test('both kernels agree on random damage', { tags: ['slow'] }, () => {
+test('both kernels agree on random damage', { tags: ['slow'] }, async () => {
   const clean = Buffer.concat([
     ...creates(4).map(record),
     record(
@@ -239,7 +239,7 @@ test('both kernels agree on random damage', { tags: ['slow'] }, () => {
     record(txn(6n, OP.closeSession, { kind: 'closeSession', paths: [text('/n/1'), null], hasBody: true })),
   ])
   const damage = fc.array(fc.tuple(fc.nat(clean.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(damage, fc.nat(clean.length), fc.boolean(), (changes, cut, restamp) => {
       const bytes = Buffer.from(clean.subarray(0, cut))
       for (const [at, value] of changes) if (at < cut) bytes[at] = value

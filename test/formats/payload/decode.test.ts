@@ -1,6 +1,6 @@
 import { deflateSync, gzipSync } from 'node:zlib'
 import { Ajv2020 } from 'ajv/dist/2020.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodePayload } from '../../../src/formats/payload/decode.ts'
 import type { Decoded } from '../../../src/formats/payload/types.ts'
@@ -395,8 +395,8 @@ describe('arbitrary bytes', { tags: ['slow'] }, () => {
     expect(JSON.parse(JSON.stringify(decode(bytes, path)))).toHaveProperty('kind')
   }
 
-  test('random bytes after every magic number', () => {
-    fc.assert(
+  test('random bytes after every magic number', async () => {
+    await fc.assert(
       fc.property(paths, starts, fc.uint8Array({ maxLength: 200 }), (path, start, bytes) =>
         holds(Buffer.concat([hex(start), bytes]), path),
       ),
@@ -404,8 +404,8 @@ describe('arbitrary bytes', { tags: ['slow'] }, () => {
     )
   })
 
-  test('random texts and JSON', () => {
-    fc.assert(
+  test('random texts and JSON', async () => {
+    await fc.assert(
       fc.property(paths, fc.oneof(fc.string({ unit: 'binary' }), fc.json()), (path, value) => holds(text(value), path)),
       { numRuns: FULL ? 3000 : 600, seed: 6 },
     )

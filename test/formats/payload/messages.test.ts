@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeQueueItems } from '../../../src/formats/payload/curator-queue.ts'
 import { decodePayload } from '../../../src/formats/payload/decode.ts'
@@ -58,9 +58,9 @@ test('no prefix of a queue frame is a frame', () => {
   for (let end = 0; end < frame.length; end++) expect(decodeQueueItems(frame.subarray(0, end))).toBeNull()
 })
 
-test('damaged messages decode to values that survive JSON', { tags: ['slow'] }, () => {
+test('damaged messages decode to values that survive JSON', { tags: ['slow'] }, async () => {
   const damage = fc.tuple(fc.constantFrom(...CASES), fc.nat(), fc.uint8Array({ maxLength: 3 }), fc.nat(3))
-  fc.assert(
+  await fc.assert(
     fc.property(damage, ([[path, data], position, inserted, removed]) => {
       const at = position % data.length
       const decoded = decodePayload(

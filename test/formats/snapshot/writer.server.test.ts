@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { snappyDecoder } from '../../../src/formats/compression/snappy.ts'
 import { encodeSnappyBlock } from '../../../src/formats/compression/snappy-encode.ts'
@@ -127,9 +127,9 @@ test.each(ORACLE_RELEASES)('%s servers load written snapshots of every kind that
 
 describe('snappy blocks', () => {
   const unpack = (bytes: Uint8Array) => Buffer.concat([...snappyDecoder().push(bytes)])
-  test('round-trips any bytes', () => {
+  test('round-trips any bytes', async () => {
     const parts = fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.constant(Buffer.alloc(1000, 'ab')))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(parts, { maxLength: 100 }), (pieces) => {
         const bytes = Buffer.concat(pieces)
         expect(unpack(snappy(bytes)).equals(bytes)).toBe(true)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodeTxn } from '../../../src/formats/txnlog/decode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
@@ -75,9 +75,9 @@ const plain = (value: unknown): unknown =>
 
 test('every transaction type round-trips to the same values and the same bytes', {
   tags: ['slow'],
-}, () => {
+}, async () => {
   const any = fc.tuple(topLevel, long, digest)
-  fc.assert(
+  await fc.assert(
     fc.property(any, ([[type, body], zxid, sum]) => {
       const one = txn(zxid, type, body, { digest: sum, timeMs: 1n })
       const encoded = encodeTxn(one).slice()
@@ -89,9 +89,9 @@ test('every transaction type round-trips to the same values and the same bytes',
   )
 })
 
-test('arbitrary bytes either round-trip or cause a typed error', { tags: ['slow'] }, () => {
+test('arbitrary bytes either round-trip or cause a typed error', { tags: ['slow'] }, async () => {
   const types = fc.constantFrom(...Object.values(OP), 77, -2, 0)
-  fc.assert(
+  await fc.assert(
     fc.property(types, fc.uint8Array({ maxLength: 80 }), (type, body) => {
       const encoded = encodeTxn(txn(1n, type, { kind: 'unknown', bytes: body })).slice()
       try {

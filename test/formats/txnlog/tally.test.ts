@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { createWasmKernel } from '../../../src/formats/kernel/create.ts'
 import { FIRST_FREE, type Kernel, TABLE_AT } from '../../../src/formats/kernel/kernel.ts'
@@ -224,7 +224,7 @@ test('both implementations agree on randomly damaged bodies', { tags: ['slow'] }
   ].map((one) => Buffer.from(record(one)))
   const change = fc.tuple(fc.nat(2), fc.nat(400), fc.nat(255))
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 5 }), async (changes) => {
+    fc.property(fc.array(change, { minLength: 1, maxLength: 5 }), async (changes) => {
       const records = clean.map((one) => Buffer.from(one))
       for (const [i, at, value] of changes) {
         const one = records[i]!
@@ -297,7 +297,7 @@ test('the error bounds hold for any stream and any limits', { tags: ['slow'] }, 
     fc.integer({ min: 1, max: 300 }).map((n) => `/${'l'.repeat(n)}`),
   )
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(name, { minLength: 1, maxLength: 400 }),
       fc.integer({ min: 1, max: 40 }),
       fc.integer({ min: 48, max: 3000 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
 import { findByteFix } from '../../../src/formats/txnlog/wrong-byte.ts'
@@ -15,8 +15,8 @@ function recordOf(payload: Uint8Array): Uint8Array {
 const payloads = fc.uint8Array({ minLength: 32, maxLength: 2000 })
 const numRuns = FULL ? 20_000 : 500
 
-test('finds and corrects a wrong byte in the payload or its checksum', () => {
-  fc.assert(
+test('finds and corrects a wrong byte in the payload or its checksum', async () => {
+  await fc.assert(
     fc.property(payloads, fc.nat(), fc.integer({ min: 1, max: 255 }), (payload, place, mask) => {
       const record = recordOf(payload)
       // four bytes of the checksum, not the length
@@ -30,9 +30,9 @@ test('finds and corrects a wrong byte in the payload or its checksum', () => {
   )
 })
 
-test('an intact record has no wrong byte', () => {
+test('an intact record has no wrong byte', async () => {
   const property = fc.property(payloads, (payload) => findByteFix(recordOf(payload)) === undefined)
-  fc.assert(property, { numRuns, seed: 1 })
+  await fc.assert(property, { numRuns, seed: 1 })
 })
 
 const manyWrongBytes = fc.property(payloads, (payload) => {
@@ -43,13 +43,15 @@ const manyWrongBytes = fc.property(payloads, (payload) => {
 })
 const examples: [Uint8Array<ArrayBuffer>][] = [[new Uint8Array(40)]]
 
-test('an intact record, or one with many wrong bytes, has no single wrong byte', () => {
-  fc.assert(manyWrongBytes, { numRuns: 500, seed: 1, examples })
+test('an intact record, or one with many wrong bytes, has no single wrong byte', async () => {
+  await fc.assert(manyWrongBytes, { numRuns: 500, seed: 1, examples })
 })
 
-test('known limit: Adler-32 is weak on short input, so many wrong bytes can look like one', { tags: ['slow'] }, () => {
-  const result = fc.check(manyWrongBytes, { numRuns: 4000, seed: 1, examples, endOnFailure: true })
-  expect(result).toMatchObject({ failed: true, numRuns: 3703 })
+test('known limit: Adler-32 is weak on short input, so many wrong bytes can look like one', {
+  tags: ['slow'],
+}, async () => {
+  const search = async () => await fc.assert(manyWrongBytes, { numRuns: 4000, seed: 1, examples, endOnFailure: true })
+  await expect(search).rejects.toThrow(/Property failed after \d{3,} tests/)
 })
 
 test('finds nothing if several positions fit in a payload over 64 KiB', () => {

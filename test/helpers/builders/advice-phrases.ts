@@ -1,5 +1,5 @@
 /* Names and values that read like the advice of zkops, for tests of the rule that users' text is never changed. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GET_HOSTS, GET_ROOT, NEEDS_ROOT } from '../../../src/support/advice.ts'
 
 /** A shell that runs any part of a name creates this file. */

@@ -23,5 +23,5 @@ export async function peakMemoryMiB(expectedExitCode: number, ...args: string[])
   return Number(match[1]) / 1024
 }
 
-/** The limit for a command that streams its input. Node 26 needs up to 16 MiB more than Node 20, mostly for its own code. */
-export const STREAMING_LIMIT_MIB = process.version.startsWith('v20.') ? 80 : 96
+/** The limit for a command that streams its input. */
+export const STREAMING_LIMIT_MIB = 96

@@ -26,7 +26,7 @@ ${OPEN_FILES}
 bash -c '${MNTR}' | grep -E '^zk_(${COUNTS})[[:space:]]'
 find ${PLACES} | sed 's/^/file /'`
 
-/** The state directory is documented, and Node 22 and later keep a compile cache. */
+/** The state directory is documented, and Node keeps a compile cache. */
 const ON_OPERATOR = `${PROCESSES}
 find /tmp /var/tmp /home /root ! -path '/home/admin/.local*' ! -path '/tmp/node-compile-cache*' | sed 's/^/file /'`
 

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   callerEnvironment,
@@ -31,13 +31,13 @@ test('a heap that the caller gave to a launcher of 3.4 is kept', () => {
   expect(callerEnvironment({ SERVER_JVMFLAGS: '-Xmx512m' }, {})).toEqual({ SERVER_JVMFLAGS: '-Xmx512m' })
 })
 
-test('an environment keeps every value', () => {
+test('an environment keeps every value', async () => {
   const values = fc.string({ unit: 'binary' }).filter((value) => !value.includes('\0'))
   const environments = fc.dictionary(fc.stringMatching(/^[A-Z][A-Z_0-9]*$/), values, { noNullPrototype: true })
   const property = fc.property(environments, (environment) => {
     expect(parseEnvironment(environmentText(environment))).toEqual(environment)
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })
 
 test('a stopped server borrows only the shared flags that all running peers have, and that it lacks', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { serverOf } from '../../../src/config/inventory/inventory.ts'
 import { type Scope, scopeFields } from '../../../src/config/inventory/scope.ts'
@@ -59,14 +59,14 @@ test('a command that runs inside the container is left as it is', () => {
   expect(pinServer(server({ exec: EXEC, restart }), PODS).restart!.command).toBe(restart)
 })
 
-test('the name of any context reaches kubectl as one word, and a second pin changes nothing', () => {
+test('the name of any context reaches kubectl as one word, and a second pin changes nothing', async () => {
   const name = fc.string({ unit: fc.constantFrom(...`ab:/@ '"$&;\\`), maxLength: 6 }).map((rest) => `c${rest}`)
   const property = fc.property(name, (context) => {
     const pinned = pinServer(server({ exec: EXEC }), { ...PODS, context })
     expect(containerOf(pinned)).toMatchObject({ name: 'zk-0', options: { context, namespace: 'zk' } })
     expect(pinServer(pinned, { ...PODS, context }).exec).toBe(pinned.exec)
   })
-  fc.assert(property, { seed: 7, numRuns: 100 })
+  await fc.assert(property, { seed: 7, numRuns: 100 })
 })
 
 test('the scope of kubectl is that of its options, or else of the current context', () => {

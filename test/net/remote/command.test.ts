@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { RES_OPTIONS } from '../../../src/net/lookup.ts'
 import { type CommandValues, memberCommand, splitWords } from '../../../src/net/remote/command.ts'
@@ -86,7 +86,7 @@ test('the error for an invalid exec does not quote it', () => {
 test('a real shell reads each value as one word', { tags: ['slow'] }, async () => {
   const value = fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' }).filter((text) => !/[\0-]/.test(text))
   await fc.assert(
-    fc.asyncProperty(value, async (dataDir) => {
+    fc.property(value, async (dataDir) => {
       const command = memberCommand(member("printf '%s' {dataDir}"), null, { ...VALUES, dataDir })
       const through = memberCommand(member("printf '%s' {dataDir}"), 'env A={dataDir} sh -c', { ...VALUES, dataDir })
       for (const one of [command, through]) expect((await runCommand(one, options)).stdout.toString()).toBe(dataDir)

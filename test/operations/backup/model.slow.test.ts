@@ -2,7 +2,7 @@
  * Generated histories of an ensemble and its backups, checked against a model. ZKOPS_MODEL_RUNS sets the number of
  * histories, and ZKOPS_MODEL_SEED the first seed.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { type History, newTally, runHistory, STEP_WEIGHTS, type Step } from '../../helpers/models/backup/history.ts'
@@ -62,7 +62,7 @@ test.each(seeds.filter((seed) => !KNOWN_FAILURES.has(seed)))(
   'every reported result is correct in the histories of seed %i',
   async (seed) => {
     const tally = newTally()
-    const property = fc.asyncProperty(histories(seed % 2 === 0), (history) => runHistory(history, tally))
+    const property = fc.property(histories(seed % 2 === 0), (history) => runHistory(history, tally))
     await fc.assert(property, { seed, numRuns: RUNS_PER_SEED, includeErrorInReport: true })
     expect(tally.restores).toBeGreaterThan(3 * tally.refusals)
     if (process.env.ZKOPS_MODEL_RUNS !== undefined) console.log(`seed ${seed}: ${JSON.stringify(tally)}`)
@@ -75,7 +75,7 @@ test.runIf(FULL).each([...KNOWN_FAILURES])(
   'known limit: seed %i fails with "%s"',
   async (seed, failure) => {
     const failures: string[] = []
-    for (const history of fc.sample(histories(seed % 2 === 0), { seed, numRuns: BATCH })) {
+    for (const history of await fc.sample(histories(seed % 2 === 0), { seed, numRuns: BATCH })) {
       await runHistory(history).catch((error: Error) => failures.push(error.message))
     }
     expect(failures).toEqual([failure])

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { type InventoryServer, inventoryEnsemble, type RawEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { mergedInventory, newInventory } from '../../../src/config/inventory/merge.ts'
@@ -185,7 +185,7 @@ describe('an existing inventory', () => {
 
 test('any merge adds the known servers and changes nothing else', {
   tags: ['slow'],
-}, () => {
+}, async () => {
   const port = fc.constantFrom(undefined, 1, 2)
   const raw = fc.record(
     {
@@ -204,7 +204,7 @@ test('any merge adds the known servers and changes nothing else', {
   const plain = (value: unknown) => JSON.parse(JSON.stringify(value)) as RawEnsemble
   const numbered = (one: { servers: object[] }, step: number) =>
     plain({ ...one, servers: one.servers.map((server, i) => ({ id: i * step + 1, ...server })) })
-  fc.assert(
+  await fc.assert(
     fc.property(entry, entry, fc.boolean(), (before, after, there) => {
       const [old, wanted] = [numbered(before, 1), inventoryEnsemble('prod', numbered(after, 2))]
       const known = { name: 'prod', zookeeper: null, connect: null, servers: wanted.servers }

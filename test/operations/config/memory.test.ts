@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { NO_FACTS } from '../../../src/config/profiles/facts.ts'
@@ -45,10 +45,10 @@ test.each([
   expect(manifest('compose', 'compose.yaml').services['zk-1'].mem_limit).toBe(`${ram}m`)
 })
 
-test('heap, buffers and the JVM of all members on a machine fit its memory', { tags: ['slow'] }, () => {
+test('heap, buffers and the JVM of all members on a machine fit its memory', { tags: ['slow'] }, async () => {
   const share = fc.oneof(fc.integer({ min: 256, max: 3000 }), fc.integer({ min: 256, max: 200_000 }))
   const data = fc.option(fc.integer({ min: 0, max: 2 ** 31 - 1 }))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...PROFILES),
       share,

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { rendered } from '../../../src/operations/config/generate/templates.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
@@ -145,7 +145,7 @@ describe('without reconfig', () => {
       return [...servers, ...(grouped ? [...groups, ...weights] : [])].join()
     })
     const pod = await podOf(1)
-    const agrees = fc.asyncProperty(list, list, async (from, to) => {
+    const agrees = fc.property(list, list, async (from, to) => {
       const { safe } = judgeRollingChange({
         from: parseMembership(from.split(',')),
         to: parseMembership(to.split(',')),

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { logNameOf } from '../../../src/operations/diagnose/collect/log-patterns.ts'
 import { NOT_SERVER_LOGS } from '../../../src/operations/diagnose/collect/log-sources.ts'
@@ -91,14 +91,14 @@ test.each([
   expect(isSecondary(denial, [])).toBe(false)
 })
 
-test('lines do not depend on how the bytes arrive, and an endless line is cut', () => {
+test('lines do not depend on how the bytes arrive, and an endless line is cut', async () => {
   const property = fc.property(fc.array(fc.stringMatching(/^[ab\n]*$/)), (pieces) => {
     const buffer = new LineBuffer()
     const parts = [...pieces.map((piece) => buffer.add(Buffer.from(piece))), buffer.finish()]
     expect(parts.filter((part) => /[^\n]$/.test(part))).toEqual([])
     expect(parts.join('')).toBe(pieces.join('').replace(/[^\n]$/, '$&\n'))
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
   const buffer = new LineBuffer()
   expect(buffer.add(Buffer.alloc(2 << 20, 'x')).slice(-14)).toBe('x [truncated]\n')
   expect(buffer.add(Buffer.from('rest\nnext\n'))).toBe('next\n')
@@ -112,7 +112,7 @@ test('a merge has every line, in the order of time', async () => {
         .slice(at, at + 3)
         .map((timeMs) => ({ timeMs }))
   }
-  const property = fc.asyncProperty(fc.array(fc.array(fc.nat(20))), async (logs) => {
+  const property = fc.property(fc.array(fc.array(fc.nat(20))), async (logs) => {
     expect((await all(mergeByTime(logs.map(batches)))).flat().map(({ timeMs }) => timeMs)).toEqual(
       ascending(logs.flat()),
     )

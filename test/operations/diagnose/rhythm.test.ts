@@ -1,5 +1,5 @@
 /* A fault is present until it has missed its own rhythm. ZKOPS_MODEL_SEED selects other rhythms. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { diagnoseFiles, record } from '../../helpers/fixtures/server-logs.ts'
@@ -78,7 +78,7 @@ test('more or longer bursts of a fault never give a calmer answer', { tags: ['sl
     silence: fc.integer({ min: 61, max: 260 }),
     rejoins: fc.boolean(),
   })
-  const property = fc.asyncProperty(scenario, async (given) => {
+  const property = fc.property(scenario, async (given) => {
     const { message, period, count, earlier, size, length, stray, silence, rejoins } = given
     const starts = every(period, earlier + count)
     const end = starts.at(-1)! + (silence * period) / 100

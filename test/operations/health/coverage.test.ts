@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { overviewOf } from '../../../src/ensemble/overview.ts'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
@@ -40,7 +40,7 @@ const FAULTS = RULE_CASES.filter(({ severity }) => severity === 'warning' || sev
 
 test.each(RULES.filter(({ code }) => FAULTS.some((one) => one.code === code)))(
   'hiding evidence never lets $code pass a fault',
-  (rule) => {
+  async (rule) => {
     const views = FAULTS.filter(({ code }) => code === rule.code).map((one) => findings(one).view)
     const property = fc.property(fc.subarray([...EVIDENCE]), fc.subarray([1, 2, 3]), (hidden, ids) =>
       views.every((full) => {
@@ -49,7 +49,7 @@ test.each(RULES.filter(({ code }) => FAULTS.some((one) => one.code === code)))(
         return found.length > 0 || checksOf(view, [rule], limits, found).checks[0]!.status === 'unknown'
       }),
     )
-    fc.assert(property, { numRuns: 40, seed: Number(process.env.ZKOPS_MODEL_SEED ?? 1) })
+    await fc.assert(property, { numRuns: 40, seed: Number(process.env.ZKOPS_MODEL_SEED ?? 1) })
   },
 )
 

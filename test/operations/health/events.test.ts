@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { HealthState } from '../../../src/ensemble/state/state.ts'
 import { type Events, eventsOf, HOLD_MS } from '../../../src/operations/health/events.ts'
@@ -29,7 +29,7 @@ function heldIn(
   })
 }
 
-test('an event is reported exactly once in each run of the hold time, and no other finding is repeated', () => {
+test('an event is reported exactly once in each run of the hold time, and no other finding is repeated', async () => {
   const events = [finding('restarted'), finding('elections'), finding('elections', 'error')]
   const others = [finding('member-down'), finding('update-latency'), finding('unrecoverable-errors', 'info')]
   const runs = fc.array(fc.oneof(fc.constant([]), fc.subarray([...events, ...others])), { maxLength: 20, size: 'max' })
@@ -41,7 +41,7 @@ test('an event is reported exactly once in each run of the hold time, and no oth
       expect(keys(held)).toEqual(keys(due))
     }
   })
-  fc.assert(property, { seed: Number(process.env.ZKOPS_MODEL_SEED ?? 1) })
+  await fc.assert(property, { seed: Number(process.env.ZKOPS_MODEL_SEED ?? 1) })
 })
 
 test('an event is not repeated if its rule is skipped, or expected in a maintenance window', () => {

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { observeFound } from '../../../src/ensemble/observe-target.ts'
 import { remedyText } from '../../../src/ensemble/remedies.ts'
@@ -142,7 +142,7 @@ test('Nagios output keeps the problems within one NRPE packet, and drops metrics
     expect(Buffer.byteLength(healthNagios(large, limit))).toBeLessThanOrEqual(limit)
     expect(healthNagios(large, limit)).toMatch(/^ZOOKEEPER CRITICAL: .*;0;\n/)
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })
 
 test('every command in a remedy receives the target flags', () => {
@@ -174,13 +174,13 @@ test('TLS files that cannot be used are input errors', { tags: ['slow'] }, async
   expect(read({ key: server })).toThrow('does not match')
 })
 
-test('server entries with a TLS client address survive a round trip', () => {
+test('server entries with a TLS client address survive a round trip', async () => {
   const port = fc.integer({ min: 1, max: 65_535 })
   const property = fc.property(fc.option(port), port, (plain, secure) => {
     const line = `server.1=zk1:2888:3888:participant;${plain === null ? '' : `0.0.0.0:${plain}`};0.0.0.0:${secure}`
     expect(membershipOf([line], 'conf')?.text).toBe(line)
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })
 
 test('heap sizes are read from jvm.memory', () => {

@@ -1,5 +1,5 @@
 /* A generated history of a simulated ensemble: what its members report in each minute, and which faults they have. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Overview } from '../../../src/ensemble/overview.ts'
 import type { MemberEdit } from './rule-cases.ts'
 import { MINUTE, overview } from './rule-views.ts'
@@ -16,7 +16,7 @@ export interface Episode {
 }
 
 /** The leader fails only in a blackout. Some episodes repeat at short intervals. */
-export function generateEpisodes(seed: number, days: number): readonly Episode[] {
+export async function generateEpisodes(seed: number, days: number): Promise<readonly Episode[]> {
   const series = fc.record({
     kind: fc.constantFrom(...KINDS),
     id: fc.constantFrom(1, 3),
@@ -24,7 +24,8 @@ export function generateEpisodes(seed: number, days: number): readonly Episode[]
     length: fc.constantFrom(3, 7, 7, 12, 12, 25, 25, 70, 200, 1600),
     repeats: fc.constantFrom(1, 1, 2, 3, 12),
   })
-  return fc.sample(fc.noBias(series), { seed, numRuns: 8 + days * 4 }).flatMap(({ kind, id, from, length, repeats }) =>
+  const samples = await fc.sample(fc.noBias(series), { seed, numRuns: 8 + days * 4 })
+  return samples.flatMap(({ kind, id, from, length, repeats }) =>
     Array.from({ length: length > 70 ? 1 : repeats }, (_, i) => {
       const start = from + 2 * i * length
       return { kind, id, from: start, to: kind === 'restart' ? start : start + length }

@@ -113,7 +113,7 @@ test.each(SEEDS)(
   'every fault that a run saw is mailed once, with its end: seed %i',
   { timeout: 900_000 },
   async (seed) => {
-    const episodes = generateEpisodes(seed, DAYS)
+    const episodes = await generateEpisodes(seed, DAYS)
     const mails = await runJobs(episodes, DAYS * 1440, AFFECTED)
     expect(mails).not.toEqual([])
   },
@@ -131,6 +131,6 @@ test.each([
 })
 
 test('a healthy ensemble sends no mail, despite windows and missed runs', { timeout: 900_000 }, async () => {
-  const episodes = generateEpisodes(SEED, DAYS).filter(({ kind }) => kind === 'window' || kind === 'no runs')
+  const episodes = (await generateEpisodes(SEED, DAYS)).filter(({ kind }) => kind === 'window' || kind === 'no runs')
   expect(await runJobs(episodes, FULL ? DAYS * 1440 : 300, [])).toEqual([])
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseInstalled } from '../../../src/change/install/files.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
@@ -70,7 +70,7 @@ test.each([
   expect(judge({ zxid: undefined, acceptedEpoch }, [...ORIGINALS, ...lines], { conflicts })).toMatch(expected)
 })
 
-test('any listing is parsed into files in the order of their zxids', () => {
+test('any listing is parsed into files in the order of their zxids', async () => {
   const name = fc.oneof(fc.string(), fc.stringMatching(/^(log|snapshot)\.[0-9a-f]{0,18}(\.gz)?$/))
   const kind = fc.constantFrom('old', 'new', 'linked', 'original', 'placed', 'epoch')
   const property = fc.property(fc.array(fc.record({ kind, detail: name, body: fc.string() })), (sections) => {
@@ -78,7 +78,7 @@ test('any listing is parsed into files in the order of their zxids', () => {
     expect(found.every(({ zxid }, i) => zxid >= (found[i - 1]?.zxid ?? 0n))).toBe(true)
     expect(placedMs).not.toBeNaN()
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })
 
 const stat = (czxid, mzxid, pzxid) => ({ czxid, mzxid, pzxid })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { plainKernel } from '../../../src/formats/kernel/plain.ts'
 import { scanLog } from '../../../src/formats/txnlog/scan.ts'
@@ -73,7 +73,7 @@ test('counts every record once in a bounded number of buckets, for any timestamp
     fc.integer({ min: -8_640_000_000_000_000, max: 8_640_000_000_000_000 }),
   )
   await fc.assert(
-    fc.asyncProperty(fc.array(time, { maxLength: 200 }), async (times) => {
+    fc.property(fc.array(time, { maxLength: 200 }), async (times) => {
       const rates = await ratesOf(times)
       expect(total(rates)).toBe(times.length)
       expect(rates.buckets.length).toBeLessThanOrEqual(MAX_SHOWN)

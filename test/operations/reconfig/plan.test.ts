@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   type CurrentState,
@@ -341,9 +341,11 @@ const WORLD = fc.record({
   count: fc.integer({ min: 1, max: 7 }),
 })
 
-test('every accepted plan is safe at each step, never has two voters, and can be undone', { tags: ['slow'] }, () => {
+test('every accepted plan is safe at each step, never has two voters, and can be undone', {
+  tags: ['slow'],
+}, async () => {
   let planned = 0
-  fc.assert(
+  await fc.assert(
     fc.property(WORLD, ({ voters, observers, joiners, leader, down, behind, kind, ids, count }) => {
       const range = (from: number, length: number) => Array.from({ length }, (_, i) => from + i)
       const [first] = ids as [number]

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { podOf } from '../../../src/config/inventory/pod.ts'
 import { probeExecutor } from '../../../src/ensemble/probe-executor.ts'
@@ -24,16 +24,11 @@ const VALUES = { id: 1, host: '127.0.0.1', zone: null, dataDir: null, dataLogDir
 
 test('output is delimited byte for byte, whatever a login prints', { tags: ['slow'] }, async () => {
   const bytes = fc.uint8Array({ maxLength: 500 })
-  const property = fc.asyncProperty(
-    bytes,
-    fc.stringMatching(/^[\w $'"]*$/),
-    fc.nat(255),
-    async (input, banner, status) => {
-      const exec = `sh -c 'printf %s "$0"; sh -c "$1"; printf %s "$0"' ${quoted(banner)}`
-      const result = await memberHost(exec, VALUES, new AbortController().signal).run(`cat; exit ${status}`, input)
-      expect([result.exitCode, result.stdout]).toEqual([status, Buffer.from(input)])
-    },
-  )
+  const property = fc.property(bytes, fc.stringMatching(/^[\w $'"]*$/), fc.nat(255), async (input, banner, status) => {
+    const exec = `sh -c 'printf %s "$0"; sh -c "$1"; printf %s "$0"' ${quoted(banner)}`
+    const result = await memberHost(exec, VALUES, new AbortController().signal).run(`cat; exit ${status}`, input)
+    expect([result.exitCode, result.stdout]).toEqual([status, Buffer.from(input)])
+  })
   await fc.assert(property, { numRuns: 20, seed: 3 })
 })
 

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join, resolve } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createSpool } from '../../../src/change/znodes/spool.ts'
 import { contentRefusal } from '../../../src/operations/znode/copy/download.ts'
@@ -40,7 +40,7 @@ test.each(['a b', '/a ', '/a -', '/a /b/../c', '/a zk2:2181', '/a ssh://zk2/b'])
   expect(() => parseLocations(...line.split(' '))).toThrow(expect.objectContaining({ code: 'usage' }))
 })
 
-test('no name leads outside the target or onto a value file, and every stored name comes back', () => {
+test('no name leads outside the target or onto a value file, and every stored name comes back', async () => {
   const name = fc.array(fc.constantFrom('.', '..', '%', '/', '\\', '\0', 'a', 'é', VALUE_FILE), {
     minLength: 1,
     maxLength: 6,
@@ -53,7 +53,7 @@ test('no name leads outside the target or onto a value file, and every stored na
     expect(file.split('/')).not.toContain(VALUE_FILE)
     expect(`/${file.split('/').map(znodeNameOf).join('/')}`).toBe(path)
   })
-  fc.assert(property, { seed: 1, numRuns: 300 })
+  await fc.assert(property, { seed: 1, numRuns: 300 })
   expect(relativeFileOf(`/${'é'.repeat(128)}`)).toBeUndefined()
 })
 

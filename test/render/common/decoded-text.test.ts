@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodePayload } from '../../../src/formats/payload/decode.ts'
 import type { Decoded } from '../../../src/formats/payload/types.ts'
@@ -32,7 +32,7 @@ test('binary data has no decoded text', () => {
   expect(decodedText({ kind: 'binary' }, 40)).toBeNull()
 })
 
-test('escapes control characters and stays near the width limit', { tags: ['slow'] }, () => {
+test('escapes control characters and stays near the width limit', { tags: ['slow'] }, async () => {
   const decoded = fc.oneof(
     fc.uint8Array({ maxLength: 300 }).map((bytes) => decodePayload(text('/a'), gzipSync(bytes))!),
     fc.string({ unit: 'binary' }).map((value): Decoded => ({ kind: 'text', value })),
@@ -42,7 +42,7 @@ test('escapes control characters and stays near the width limit', { tags: ['slow
       .anything()
       .map((value) => ({ kind: 'program' as const, value: JSON.parse(JSON.stringify(value) ?? 'null') as unknown })),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(decoded, fc.integer({ min: 1, max: 60 }), (one, width) => {
       const line = decodedText(one, width) ?? ''
       expect(line).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u202a-\u202e]/)

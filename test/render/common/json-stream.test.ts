@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { jsonText } from '../../../src/render/common/json.ts'
 import { jsonArray, writeJson } from '../../../src/render/common/json-stream.ts'
@@ -17,13 +17,13 @@ const { branch } = fc.letrec<{ branch: Branch }>((tie) => ({
 
 const streamed = ({ value, children }: Branch): Branch => ({ value, children: jsonArray(new Set(children), streamed) })
 
-test('streamed arrays are written exactly as ordinary ones', () => {
+test('streamed arrays are written exactly as ordinary ones', async () => {
   const property = fc.property(branch, (tree) => {
     const pieces: string[] = []
     writeJson(streamed(tree), (text) => pieces.push(text))
     expect([pieces.join(''), jsonText(streamed(tree))]).toEqual([jsonText(tree), jsonText(tree)])
   })
-  fc.assert(property, { seed: 1, numRuns: 50 })
+  await fc.assert(property, { seed: 1, numRuns: 50 })
 })
 
 test('each item is written before the next is created', () => {

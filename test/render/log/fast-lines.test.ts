@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
@@ -185,7 +185,7 @@ describe('unusual records', () => {
   test('arbitrary Unicode data, truncated at any width', { tags: ['slow'] }, async () => {
     const any = fc.array(fc.oneof(fc.string({ unit: 'binary' }), fc.string()), { minLength: 1, maxLength: 10 })
     await fc.assert(
-      fc.asyncProperty(any, fc.integer({ min: 1, max: 30 }), async (values, dataWidth) => {
+      fc.property(any, fc.integer({ min: 1, max: 30 }), async (values, dataWidth) => {
         const txns = values.map((value, i) => create(BigInt(i), `/${value}`, value))
         const { fast, plain } = await bothWays(written(txns), { format: 'text', data: true, dataWidth })
         expect(fast).toBe(plain)
@@ -207,7 +207,7 @@ describe('unusual records', () => {
       maxLength: 6,
     })
     await fc.assert(
-      fc.asyncProperty(any, fc.bigInt({ min: -(1n << 63n), max: (1n << 63n) - 1n }), async (bodies, timeMs) => {
+      fc.property(any, fc.bigInt({ min: -(1n << 63n), max: (1n << 63n) - 1n }), async (bodies, timeMs) => {
         const txns = bodies.map(([type, bytes], i) => txn(BigInt(i), type, { kind: 'unknown', bytes }, { timeMs }))
         const file = written(txns)
         for (const form of [FORMS[0]!, FORMS[2]!, FORMS[4]!]) {

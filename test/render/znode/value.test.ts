@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { indentJson } from '../../../src/formats/payload/json.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
@@ -8,11 +8,11 @@ import { screenValueText } from '../../../src/render/znode/value.ts'
 const style = createStyle({ color: false, unicode: true })
 const shown = (value: string | Buffer): string => screenValueText({ path: '/a', bytes: Buffer.from(value) }, style)
 
-test('JSON is indented as JSON.stringify does it', () => {
+test('JSON is indented as JSON.stringify does it', async () => {
   const property = fc.property(fc.jsonValue(), fc.nat(3), (value, indent) => {
     expect(indentJson(JSON.stringify(value, null, indent))).toBe(JSON.stringify(value, null, 2))
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })
 
 test.each([

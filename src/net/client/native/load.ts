@@ -75,7 +75,7 @@ export async function loadNativeClient(): Promise<NativeClientClass> {
       'environment.native-client',
       `the native ZooKeeper client (npm package zookeeper) ${loadProblem(error)}`,
       {
-        hint: 'Unset ZKOPS_CLIENT to use the built-in client. The Debian package and the archive of zkops contain the native one. With Node.js 24 or older, make, a C++ compiler and Python, you can also install zkops again with npm install -g --allow-scripts=zookeeper (zkops help install).',
+        hint: 'Unset ZKOPS_CLIENT to use the built-in client. The Debian package and the archive of zkops contain the native one. With make, a C++ compiler and Python, you can also install zkops again with npm install -g --allow-scripts=zookeeper (zkops help install).',
         cause: error,
       },
     )

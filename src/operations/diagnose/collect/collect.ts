@@ -7,6 +7,7 @@
 
 import { accessSync, constants, lstatSync, readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { putOwnFile } from '../../../io/replace-file.ts'
@@ -218,9 +219,9 @@ function checkArchivePath(file: string): void {
 }
 
 async function saveBundle(directory: string, file: string): Promise<void> {
-  const { create } = await import('tar/create')
+  const { create } = await import('tar')
   const entries = [BUNDLE_MANIFEST, ...readdirSync(directory).filter((name) => name !== BUNDLE_MANIFEST)]
-  const bytes = await create({ cwd: directory, gzip: true, portable: true }, entries).concat()
+  const bytes = await buffer(create({ cwd: directory, gzip: true, portable: true, strict: true }, entries))
   // The file may have appeared during the collection.
   checkArchivePath(file)
   await putOwnFile(file, bytes, 0o600)

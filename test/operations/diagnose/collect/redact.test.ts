@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { knownSecrets } from '../../../../src/operations/diagnose/collect/known-secrets.ts'
 import { redactFlag, redactLine, redactLog, SUSPECT } from '../../../../src/operations/diagnose/collect/redact.ts'
@@ -142,7 +142,7 @@ test('generated passwords survive in no setting, flag or logged setting', () => 
   }
 })
 
-test('the search for suspect lines finds and redacts what a test of each line does', () => {
+test('the search for suspect lines finds and redacts what a test of each line does', async () => {
   const search = new PatternSearch(SUSPECT)
   const plainSource = `${SECRET_WORD}|${SUSPECT}`
   const plainSuspect = new RegExp(plainSource, 'i')
@@ -166,7 +166,7 @@ test('the search for suspect lines finds and redacts what a test of each line do
     const plainLines = text.split('\n').map((line) => (plainSuspect.test(line) ? redactLine(line) : line))
     expect(redactLog(text, [])).toBe(plainLines.join('\n'))
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 30, size: 'max' }), (pieces) => expectPlainResult(pieces.join(''))),
     { seed: 1 },
   )
