@@ -3,6 +3,7 @@
 import { closeSync, createReadStream, fstatSync, openSync, readSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
+import { decodeText } from './decode-text.ts'
 import { type ErrorCode, fileError, ZkopsError } from './errors.ts'
 import { exactSizeText } from './size.ts'
 
@@ -96,34 +97,12 @@ export async function readBoundedInput(file: string, limit: SizeLimit, signal?: 
 
 /** Reads a text file that zkops itself interprets. Files that a server parses must be read as bytes instead. */
 export function readTextFile(file: string, limit: SizeLimit): string {
-  return decodeText(readBounded(file, limit), file)
+  return decodeText(readBounded(file, limit))
 }
 
 /** Like `readTextFile`, but `-` is standard input and waiting for a pipe can be interrupted. */
 export async function readTextInput(file: string, limit: SizeLimit, signal?: AbortSignal): Promise<string> {
-  return decodeText(await readBoundedInput(file, limit, signal), file)
-}
-
-/** Detects UTF-16 by its byte order mark, or by two leading ASCII characters. */
-function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (a === 0xff && b === 0xfe) return 'utf-16le'
-  if (a === 0xfe && b === 0xff) return 'utf-16be'
-
-  const isAscii = (high: number | undefined, low: number | undefined): boolean => high === 0 && Boolean(low)
-  if (isAscii(b, a) && isAscii(d, c)) return 'utf-16le'
-  if (isAscii(a, b) && isAscii(c, d)) return 'utf-16be'
-  return 'utf-8'
-}
-
-const UTF32_BYTE_ORDER_MARKS = ['fffe0000', '0000feff']
-
-/** Decodes UTF-8 or UTF-16 and drops the byte order mark. Line endings are kept. */
-export function decodeText(bytes: Buffer, file: string): string {
-  const start = bytes.toString('hex', 0, 4)
-  if (UTF32_BYTE_ORDER_MARKS.includes(start)) {
-    throw new ZkopsError('input.malformed', `${file} is encoded in UTF-32`, { file, hint: 'Save the file as UTF-8.' })
-  }
-  return new TextDecoder(encodingOf(bytes)).decode(bytes)
+  return decodeText(await readBoundedInput(file, limit, signal))
 }
 
 /** Reads up to `length` bytes at `position`, and closes the file. */

@@ -66,7 +66,7 @@ describe.each<[string, (text: string) => string | Buffer]>([
   ['UTF-8 with a byte order mark and CRLF', (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`],
   ['UTF-8 with CR', (text) => text.replaceAll('\n', '\r')],
   ['UTF-16LE', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
-  ['UTF-16BE without a byte order mark', (text) => Buffer.from(text, 'utf16le').swap16()],
+  ['UTF-16BE', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
 ])('%s', (_, encode) => {
   test('a password file', () => expect(passwordIn(written(encode('sécret\n')))).toBe('sécret'))
 

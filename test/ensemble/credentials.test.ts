@@ -125,9 +125,12 @@ describe('client properties', () => {
     expect((await load(...lines)).tls).toMatchObject(expected)
   })
 
-  test.each(['utf8', 'utf16le'] as const)('a byte order mark does not hide the first key (%s)', async (encoding) => {
+  test.each([
+    ['utf8', 'byte order mark'],
+    ['utf16le', 'not UTF-16'],
+  ])('a file in %s with a mark, which hides its keys from Java, is rejected', async (encoding, cause) => {
     const clientConfig = write(Buffer.from('\ufeffzookeeper.client.secure=true\r\n', encoding))
-    expect((await find({ connect: 'zk1', clientConfig })).tls).not.toBeNull()
+    await expect(find({ connect: 'zk1', clientConfig })).rejects.toThrow(cause)
   })
 
   test.each([

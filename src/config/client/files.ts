@@ -1,10 +1,10 @@
 /* Reads client properties and JAAS files. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { decodeText, LIMITS } from '../../support/limits.ts'
+import { decodeText } from '../../support/decode-text.ts'
+import { LIMITS } from '../../support/limits.ts'
 import { homeDirectory, userName } from '../../support/user.ts'
 import { parseJaas } from '../java/jaas.ts'
-import { escapeNonAscii } from '../java/properties.ts'
 import { type JaasLogin, jaasLogin } from './jaas-login.ts'
 import { parseClientConfig } from './properties.ts'
 import { readCredentialFile } from './read-file.ts'
@@ -30,10 +30,7 @@ export function resolveFrom(file: string, path: string): string {
 export function readClientConfig(file: string, memberFiles?: MemberFiles): ClientConfig {
   const bytes = readSettings(file, memberFiles)
   const isOnMember = memberFiles?.contents.has(file) === true
-  const hasByteOrderMark = /^(efbbbf|fffe|feff)/.test(bytes.toString('hex', 0, 3))
-  const isUtf16 = bytes.subarray(0, 2).includes(0)
-  const latin1 = hasByteOrderMark || isUtf16 ? Buffer.from(escapeNonAscii(decodeText(bytes, file))) : bytes
-  return parseClientConfig(latin1, {
+  return parseClientConfig(bytes, {
     file,
     resolvePath: (path) => (isOnMember ? resolve(dirname(file), path) : resolveFrom(file, path)),
     readPassword: (path) => readPasswordFile(path, memberFiles),
@@ -43,7 +40,7 @@ export function readClientConfig(file: string, memberFiles?: MemberFiles): Clien
 
 /** The password of a store. Throws `input.*`. */
 export function readPasswordFile(file: string, memberFiles: MemberFiles | undefined): string {
-  return decodeText(readCredentialFile(file, LIMITS.password, memberFiles), file).replace(/\r?\n$/, '')
+  return decodeText(readCredentialFile(file, LIMITS.password, memberFiles)).replace(/\r?\n$/, '')
 }
 
 /** The stores and their password files. */
@@ -54,7 +51,7 @@ export function storePaths(tls: JavaTls | null): readonly string[] {
 
 /** An invalid file counts as having the section, so that reading the login reports its fault. Throws `input.*`. */
 export function hasJaasSection(file: string, section: string, memberFiles: MemberFiles | undefined): boolean {
-  const parsed = parseJaas(decodeText(readSettings(file, memberFiles), file))
+  const parsed = parseJaas(readSettings(file, memberFiles).toString())
   return 'error' in parsed || parsed.sections.has(section)
 }
 
@@ -67,5 +64,5 @@ export function readJaasLogin(file: string, section: string, memberFiles?: Membe
     ['file.separator', '/'],
     ['/', '/'],
   ])
-  return jaasLogin(decodeText(readSettings(file, memberFiles), file), { file, section, properties })
+  return jaasLogin(readSettings(file, memberFiles).toString(), { file, section, properties })
 }

@@ -12,11 +12,17 @@ import { Properties, type PropertiesSource } from './typed-properties.ts'
 const SERVICE_PRINCIPAL = /^([^/@\s]+)\/([\w.:-]+)(?:@([\w.-]+))?$/
 
 /** Throws `input.malformed`. */
+/** The byte order mark of UTF-8, as Java reads it in a properties file. */
+const MARK_AS_LATIN1 = '\xef\xbb\xbf'
+
 export function parseClientConfig(bytes: Uint8Array, source: PropertiesSource): ClientConfig {
   const properties = new Properties(bytes, source)
   const keys = [...properties.entries.keys()]
+  if (keys.some((key) => key.startsWith(`${MARK_AS_LATIN1}zookeeper.`))) {
+    throw properties.invalid('Java reads its byte order mark as part of the first key; save the file without one')
+  }
   if (!keys.some((key) => /^(zookeeper|jute|java\.security)\./.test(key))) {
-    throw properties.invalid('expected Java properties that start with "zookeeper.", such as zookeeper.client.secure')
+    throw properties.invalid('expected Java properties that start with "zookeeper.", in Latin-1 and not UTF-16')
   }
   const tls = tlsOf(properties)
   const sasl = saslOf(properties)

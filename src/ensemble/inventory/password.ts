@@ -6,10 +6,11 @@ import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import { type PasswordSource, passwordInUserError, printedUser } from '../../config/inventory/credentials.ts'
 import { INVENTORY_FINDINGS } from '../../config/inventory/findings.ts'
 import type { TargetAuth } from '../../config/inventory/target.ts'
+import { decodeText } from '../../support/decode-text.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { getOrInsert } from '../../support/group.ts'
-import { decodeText, LIMITS } from '../../support/limits.ts'
+import { LIMITS } from '../../support/limits.ts'
 import { warn } from '../../support/warn.ts'
 
 /** Prompts on the terminal without echoing the input. */
@@ -40,7 +41,7 @@ export async function passwordOf(
 
 /** Returns the first line of the file. Throws `input.*`. */
 export function passwordIn(file: string, memberFiles?: MemberFiles): string {
-  const text = decodeText(readCredentialFile(file, LIMITS.password, memberFiles), file)
+  const text = decodeText(readCredentialFile(file, LIMITS.password, memberFiles))
   return checkedPassword(text.split(/[\r\n]/, 1)[0]!, `the first line of ${file}`)
 }
 

@@ -1,6 +1,5 @@
 /* config fmt: formats configuration files (config/format.ts), and keeps a backup next to each changed file. */
 
-import { isUtf8 } from 'node:buffer'
 import {
   backupFileName,
   type FileDiff,
@@ -55,20 +54,14 @@ export function planFmt(paths: readonly string[]): PlannedFiles {
 /** The result of formatting standard input. */
 export interface FormattedText {
   readonly text: string
-  /** The encoding that reproduces the original bytes. */
-  readonly encoding: 'utf8' | 'latin1'
+  /** @description The encoding in which servers read the file, and which reproduces its bytes. */
+  readonly encoding: 'latin1'
 }
 
 /** Throws `input.*` for unreadable input. */
 export async function formatStdin(signal: AbortSignal): Promise<FormattedText> {
   const member = readConfig('-', await readPipe('-', signal))
-  return decodeText(formatConfig(member.properties))
-}
-
-/** Comments are usually UTF-8, although servers read the file as Latin-1. */
-function decodeText(bytes: Uint8Array): FormattedText {
-  const encoding = isUtf8(bytes) ? 'utf8' : 'latin1'
-  return { text: Buffer.from(bytes).toString(encoding), encoding }
+  return { text: Buffer.from(formatConfig(member.properties)).toString('latin1'), encoding: 'latin1' }
 }
 
 function draftOf(file: string): Draft {
@@ -92,8 +85,9 @@ function serializedSettings(properties: PropertiesFile): string {
   return JSON.stringify(entries.map(({ key, value }) => [javaTrim(key), javaTrim(value)]))
 }
 
+/** For display. Comments are usually UTF-8, although servers read the file as Latin-1. */
 function linesOf(bytes: Uint8Array): readonly string[] {
-  const lines = decodeText(bytes).text.split('\n')
+  const lines = Buffer.from(bytes).toString().split('\n')
   if (lines.at(-1) === '') lines.pop()
   return redactConfigLines(lines)
 }

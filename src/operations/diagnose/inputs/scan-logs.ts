@@ -7,7 +7,6 @@ import { statOf } from '../../../datadir/resolve/stores.ts'
 import { type ByteSource, openSource } from '../../../io/byte-source.ts'
 import { EventStore } from '../../../serverlog/event-store.ts'
 import { type ScannedLog, scanLog } from '../../../serverlog/read.ts'
-import { asUtf8 } from '../../../serverlog/readers.ts'
 import { isKind } from '../../../support/errors.ts'
 import { type TimeZone, timeZoneOf } from '../../../support/time-zone.ts'
 import type { DiagnosisFinding } from '../result.ts'
@@ -52,7 +51,7 @@ export async function scanLogs(
       const zone = timeZone?.zone ?? hostZoneOf(origin)
       const clockOffsetMs = origin?.clockOffsetMs ?? 0
       try {
-        scanned.push(await scanLog(file, await asUtf8(read), { store, zone, year, clockOffsetMs }))
+        scanned.push(await scanLog(file, read, { store, zone, year, clockOffsetMs }))
       } finally {
         await source.close()
       }
