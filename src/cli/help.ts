@@ -83,16 +83,8 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   },
 }
 
-/** Earlier releases had these pages, so their names still lead somewhere. */
-const MOVED_PAGES = new Map([
-  [
-    'architecture',
-    'This page has moved to ARCHITECTURE.md in the repository. For what stays compatible across releases, see [scripting](scripting.md).',
-  ],
-])
-
 /** Returns undefined if the topic has no page. */
 export function pageMarkdown(root: string, topic: string): string | undefined {
   const page = helpPages(root).find(({ name }) => name === topic)
-  return page === undefined ? MOVED_PAGES.get(topic) : readPage(page)
+  return page === undefined ? undefined : readPage(page)
 }

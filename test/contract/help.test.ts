@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { readCommands } from '../../scripts/docs/manifest.ts'
 import { pageFile } from '../../scripts/docs/reference.ts'
-import { pageMarkdown } from '../../src/cli/help.ts'
 import { helpPages } from '../../src/support/help-pages.ts'
 import { manifestCommands } from '../helpers/cli/manifest.ts'
 import { ROOT, zkops } from '../helpers/cli/run.ts'
@@ -83,10 +82,6 @@ describe('pages', () => {
     const longest = Math.max(...plain.filter((line) => !line.startsWith('    ')).map((line) => line.length))
     expect(longest).toBeGreaterThan(50)
     expect(longest).toBeLessThanOrEqual(60)
-  })
-
-  test('a page that has left the manual says where it is', () => {
-    expect(pageMarkdown(ROOT, 'architecture')).toContain('ARCHITECTURE.md')
   })
 
   test('a topic of commands that has a page shows both', async () => {

@@ -82,10 +82,7 @@ export async function inspectInput(
   }
 
   const history = flags.history ? { since: flags.since, limit: flags.limit ?? DEFAULT_LIMIT } : undefined
-  // Scripts may pass --inventory with every call, so it has no effect beside a path.
-  const hasPath = [inputPath, flags.config, flags['log-dir'], flags.repo].some((path) => path !== undefined)
-  const inventory = hasPath ? undefined : flags.inventory
-  return { tree: { ...inputOf({ ...flags, inventory }, targets), location: inputPath }, history }
+  return { tree: { ...inputOf(flags, targets), location: inputPath }, history }
 }
 
 function firstPassed(names: readonly string[], flags: InspectFlags): string | undefined {

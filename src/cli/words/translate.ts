@@ -9,7 +9,6 @@ import type { Advice } from '../../support/words/table.ts'
 import { adviceError, serviceAdvice } from './advice.ts'
 import type { Line } from './arguments.ts'
 import { commandArgv, type Syntax } from './command-argv.ts'
-import { keptMeaning } from './kept-meaning.ts'
 import { withPlaceholdersFilled } from './placeholders.ts'
 import { bareConfig, redirectByArguments, redirectByFlag } from './redirects.ts'
 import { unknownCommand } from './suggest.ts'
@@ -56,12 +55,10 @@ export async function translate(
     throw adviceError((await serviceAdvice(name, tokens)) ?? advice, { name, tokens, isInShell: cwd !== undefined })
   }
 
-  let line = redirectedLine === undefined ? typedLine : await retokenize(vocabulary, redirectedLine)
+  const line = redirectedLine === undefined ? typedLine : await retokenize(vocabulary, redirectedLine)
   if (!ids.includes(line.id)) {
     throw await unknownCommand({ ...match, leading: [...target, ...match.leading] }, vocabulary)
   }
-  const keptLine = keptMeaning(line, name.at(-1)?.toLowerCase() ?? '', (await syntaxOf(line.id)).flags, ids)
-  if (keptLine !== undefined) line = await retokenize(vocabulary, keptLine)
 
   const cause = line.tokens.find(hasAdvice)
   if (cause !== undefined) {

@@ -6,6 +6,7 @@ import { DATA_DIR_FLAGS, DATA_DIRECTORY, MEMBER, type MemberFlags, membersOf } f
 import type { FreeSpace } from '../../operations/data/free-space.ts'
 import { type DataLsResult, listData } from '../../operations/data/ls.ts'
 import type { Usage, UsageRow } from '../../operations/data/usage.ts'
+import { type UsageSummary, usageSummaryOf } from '../../operations/data/usage-summary.ts'
 import { dataLsText } from '../../render/data/ls.ts'
 import { usageText } from '../../render/data/usage.ts'
 import { selectorOf } from '../../support/selector.ts'
@@ -28,12 +29,11 @@ export default class DataLs extends ZkopsCommand {
     verify: Flags.boolean({ summary: 'Read every record and znode, and report counts and which files are usable.' }),
     usage: Flags.boolean({
       summary: 'Print one line of used and free space for each member, in place of the files.',
-      exclusive: ['json', 'verify'],
     }),
     'jute-maxbuffer': juteMaxbuffer,
   }
 
-  async run(): Promise<DataLsResult> {
+  async run(): Promise<DataLsResult & { readonly usage?: readonly UsageSummary[] }> {
     const { args, flags: typedFlags } = await this.parse(DataLs)
     const need = { inPlace: true, members: 'first', showsAll: typedFlags.usage } as const
     const flags = await this.withDefaultInput(typedFlags, [args.directory], need)
@@ -47,21 +47,21 @@ export default class DataLs extends ZkopsCommand {
       },
     })
     const { style, isTTY, width } = this.stdoutTerminal
-    if (flags.usage) {
-      // An error of the listing is thrown after the lines of the other members.
-      const usage = listing.then((result) => ({ ...result, freeSpace })).catch(() => null)
-      this.print(usageText(await this.usageRows(usage, flags, typedFlags.member === undefined), style))
-    }
+    // An error of the listing is thrown after the lines of the other members.
+    const usage = listing.then((result) => ({ ...result, freeSpace })).catch(() => null)
+    const rows = flags.usage ? await this.usageRows(usage, flags, typedFlags.member === undefined) : []
+    this.print(usageText(rows, style))
 
     const result = await listing
     process.exitCode = exitCodeOfFindings(result.findings)
     if (flags.usage) {
-      this.reportAfterOutput(result.findings.filter(({ severity }) => severity !== 'info' || style.verbose))
+      const shownFindings = result.findings.filter(({ severity }) => severity !== 'info' || style.verbose)
+      if (!this.jsonEnabled()) this.reportAfterOutput(shownFindings)
       this.noteOtherHosts()
-    } else {
-      this.print(dataLsText(this.completed(result), style, freeSpace, isTTY ? width : undefined))
-      this.noteOtherMembers(typedFlags, flags)
+      return { ...result, usage: rows.map(usageSummaryOf) }
     }
+    this.print(dataLsText(this.completed(result), style, freeSpace, isTTY ? width : undefined))
+    this.noteOtherMembers(typedFlags, flags)
     return result
   }
 

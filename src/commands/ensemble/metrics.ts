@@ -12,6 +12,7 @@ import {
   READING_COMMANDS,
   serverResponses,
 } from '../../operations/ensemble/metrics.ts'
+import type { MemberSettings } from '../../operations/ensemble/settings.ts'
 import { printable } from '../../render/common/style.ts'
 import { fittedMetricsText, metricsText, ownResponsesText, responsesText } from '../../render/ensemble/metrics.ts'
 import { ignoreKinds, ZkopsError } from '../../support/errors.ts'
@@ -39,34 +40,40 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
     })(),
     here: Flags.boolean({
       summary: "Ask only the named server, or that of this host, and print the server's own format.",
-      exclusive: ['member'],
     }),
+    all: Flags.boolean({ summary: 'Ask every member, even with --here or --settings.', exclusive: ['member'] }),
     settings: Flags.boolean({
       summary: 'Print the settings of that server from its zoo.cfg, or else from conf.',
-      exclusive: ['command', 'json'],
+      exclusive: ['command'],
     }),
     member: SHOWN_MEMBERS,
     ...LIVE,
   }
 
-  async run(): Promise<EnsembleMetrics | undefined> {
+  async run(): Promise<EnsembleMetrics | MemberSettings> {
     const { argv, flags } = await this.parse(EnsembleMetricsCommand)
     const live = await this.target(flags, 'ports')
-    const asksOneServer = flags.here || flags.settings
-    const ids = flags.member ?? (asksOneServer ? await this.ownIds(live.target) : undefined)
+    const asksOneServer = (flags.here && !flags.all) || flags.settings
+    const ids = flags.member ?? (asksOneServer && !flags.all ? await this.ownIds(live.target) : undefined)
     const options = { live, patterns: argv as string[], command: flags.settings ? 'conf' : flags.command, ids } as const
-    if (flags.settings && (await this.showFiles(options))) return undefined
+    const settings = flags.settings ? await this.showFiles(options) : undefined
+    if (settings !== undefined) return settings
 
     const result = await (asksOneServer ? serverResponses : ensembleMetrics)(options, this.signal)
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    const { style, isTTY, width } = this.stdoutTerminal
+    const { style, isTTY } = this.stdoutTerminal
     if (asksOneServer) this.print(ownResponsesText(result, style, isTTY || this.isInShell))
     else if (flags.command !== undefined) this.present(result, responsesText)
-    else if (isTTY && !style.verbose) this.print(fittedMetricsText(result, { style, width: width! }, argv.length > 0))
-    else this.present(result, metricsText)
+    else this.showMetrics(result, argv.length > 0)
     if (!this.jsonEnabled()) this.reportAfterOutput(result.findings)
     return result
+  }
+
+  private showMetrics(result: EnsembleMetrics, isFiltered: boolean): void {
+    const { style, isTTY, width } = this.stdoutTerminal
+    if (isTTY && !style.verbose) this.print(fittedMetricsText(result, { style, width: width! }, isFiltered))
+    else this.present(result, metricsText)
   }
 
   /** The member at the address or on this host. Undefined if the target singles out none, so that all of it is asked. */
@@ -77,8 +84,8 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
     return id == null ? undefined : [id]
   }
 
-  /** Returns false if no zoo.cfg can be read. */
-  private async showFiles(options: MetricsOptions): Promise<boolean> {
+  /** Returns undefined if no zoo.cfg can be read. */
+  private async showFiles(options: MetricsOptions): Promise<MemberSettings | undefined> {
     const { memberSettings } = await import('../../operations/ensemble/settings.ts')
     const { settingsLines, settingsText, unusedSettingNotes } = await import('../../render/ensemble/settings.ts')
     const settings = await memberSettings(options, this.signal)
@@ -86,15 +93,15 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
       const isWorthNoting = options.patterns.length === 0
       if (isWorthNoting)
         this.note(printable(`Only some settings are shown: ${settings.message}. ${settings.hint ?? ''}`))
-      return false
+      return undefined
     }
     const { style, isTTY } = this.stdoutTerminal
     // A setting that was asked for is shown even if it has its default.
     const verbose = style.verbose || options.patterns.length > 0
     this.print(isTTY ? settingsText(settings, { ...style, verbose }) : settingsLines(settings, verbose))
     if (!isTTY) for (const note of unusedSettingNotes(settings)) this.note(note, 'warning')
-    this.reportAfterOutput(settings.findings)
+    if (!this.jsonEnabled()) this.reportAfterOutput(settings.findings)
     process.exitCode = exitCodeOfFindings(settings.findings)
-    return true
+    return settings
   }
 }

@@ -40,7 +40,8 @@ export default class ZnodeWatch extends StreamCommand {
     const hidesChildren = this.stdoutTerminal.isTTY && !flags.children && !flags.recursive
     await watchZnode(await this.target(flags), liveContext(this.signal), {
       path: args.znode,
-      children: flags.children,
+      // A recursive watch reports each child on a line of its own.
+      children: flags.children && !flags.recursive,
       recursive: flags.recursive,
       count: flags.count,
       onDenied: () => {

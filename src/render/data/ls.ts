@@ -3,13 +3,13 @@
 import { basename } from 'node:path'
 import type { FreeSpace } from '../../operations/data/free-space.ts'
 import type { DataLsResult, ListedFile } from '../../operations/data/ls.ts'
+import { allocatedBytesOf } from '../../operations/data/usage-summary.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { countOrDash, hexOrDash, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
 import { diagramLines } from './ls-diagram.ts'
-import { allocatedBytesOf } from './usage.ts'
 
 /** Prints the files, a diagram of their zxid ranges, the files that a server would load, and the findings. */
 export function dataLsText(result: DataLsResult, style: Style, freeSpace: FreeSpace = {}, width?: number): string {

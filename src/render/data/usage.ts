@@ -1,6 +1,7 @@
 /* The text output of `data ls --usage`. */
 
-import type { Usage, UsageRow } from '../../operations/data/usage.ts'
+import type { UsageRow } from '../../operations/data/usage.ts'
+import { allocatedBytesOf } from '../../operations/data/usage-summary.ts'
 import { withArchivePaths } from '../../support/extracted-archives.ts'
 import { sizeText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -12,9 +13,6 @@ interface UsageColumn {
   /** Undefined if the value is unknown, or does not apply. */
   readonly text: (row: UsageRow) => string | undefined
 }
-
-export const allocatedBytesOf = (files: Usage['files']): number =>
-  files.reduce((sum, { allocatedBytes }) => sum + (allocatedBytes ?? 0), 0)
 
 const knownSize = (bytes: number | undefined): string | undefined => (bytes === undefined ? undefined : sizeText(bytes))
 

@@ -86,7 +86,8 @@ export const WORDS: readonly Row[] = [
   ['connect', 'shell --connect {1}'],
 
   ['txnlog, txlog', 'log dump'],
-  ['df, disk, snapshots', 'data ls'],
+  ['df, disk', 'data ls --usage'],
+  ['snapshots', 'data ls'],
   ['purge, prune, cleanup, clean, compact, compaction, defrag', 'data purge'],
   ['doctor, troubleshoot', 'diagnose'],
   ['fsck', 'data doctor'],
@@ -153,14 +154,6 @@ export const WORDS: readonly Row[] = [
 /** The words that "zkops help" names. */
 export const COMMON_WORDS =
   'status, health, top, logs, metrics, sessions, ls, get, stat, tree, find, grep, watch, create, set, rm, cp, undo, df, purge, doctor, restart'
-
-/** The views of the whole ensemble, which these four-letter words give with a flag that asks for one. */
-export const ENSEMBLE_VIEWS: Readonly<Record<string, string>> = {
-  ruok: 'health check',
-  srvr: 'ensemble status',
-  mntr: 'ensemble metrics',
-  stat: 'ensemble metrics --command=srvr',
-}
 
 export const TOPIC_WORDS: readonly (readonly [spellings: string, topic: string])[] = [
   ['cluster, endpoint, server', 'ensemble'],
@@ -236,7 +229,7 @@ export const FLAGS: Readonly<Record<string, readonly Row[]>> = {
   ],
   'znode stat': [
     ['-w', 'znode watch'],
-    ['-s', ''],
+    ['-s', 'znode stat'],
   ],
   'znode watch': [
     ['--prefix, -r', '--recursive'],
@@ -280,7 +273,7 @@ export const FLAGS: Readonly<Record<string, readonly Row[]>> = {
   'znode cp': [['-r, -R, -a, --recursive', '']],
   'ensemble logs': [['--tail {}', '--lines {}']],
   'ensemble status': [ALL_MEMBERS],
-  'ensemble metrics': [ALL_MEMBERS],
+  'ensemble metrics': [['--cluster', '--all']],
   'health check': [ALL_MEMBERS, ['--nagios', '--format nagios']],
   'data ls': [['-h', '']],
   'data purge': [
