@@ -44,7 +44,6 @@ function commandLines({ id, args, flags }: Command): string[] {
   const argumentLines = Object.values(args).flatMap((argument, index) =>
     withTraits(`argument ${id} ${index + 1}`, ['accepted', ...valueTraits(argument)]),
   )
-  // A flag may be renamed if its old name stays as an alias, so every spelling has its own lines.
   const flagLines = Object.entries(flags).flatMap(([name, flag]) =>
     spellingsOf(name, flag).flatMap((spelling) =>
       withTraits(`flag ${id} ${spelling}`, [...flagTraits(flag), ...valueTraits(flag)]),

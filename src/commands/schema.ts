@@ -7,7 +7,7 @@ import type { JsonSchema } from '../schemas/index.ts'
 export default class Schema extends ZkopsCommand {
   static override summary = "Print the JSON Schema of a command's result."
   static override description =
-    'The schemas are stable: fields may be added, but are never renamed, removed or changed in type. Without a name, list all schemas.'
+    'Fields may be added. The changelog has an upgrade step for any that is renamed, removed or changed in type. Without a name, list all schemas.'
   static override examples = [
     { description: 'Print the schema of log verify --json.', command: '<%= config.bin %> schema log verify' },
     { description: 'List all schemas.', command: '<%= config.bin %> schema' },

@@ -1,19 +1,51 @@
-/* Scripts keep working: every line that a release has recorded with scripts/interface/main.ts still holds. */
+/* Every line that scripts/interface/main.ts recorded for the last release still holds, or has an upgrade step. */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { describeInterface } from '../../scripts/interface/describe.ts'
 import { jsonPaths } from '../../scripts/interface/json-paths.ts'
+import { isAnnounced, upgradeStepsAfter } from '../../scripts/interface/upgrade-steps.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 
 const DIRECTORY = join(FIXTURES, 'interface')
 
-test('no line of a released interface has disappeared', async () => {
-  const present = new Set(await describeInterface())
-  const recorded = readdirSync(DIRECTORY).flatMap((file) => readFileSync(join(DIRECTORY, file), 'utf8').split('\n'))
+test('a line leaves the interface of the last release only with an upgrade step', async () => {
+  const [record, ...others] = readdirSync(DIRECTORY)
+  expect(others).toEqual([])
+  const recorded = readFileSync(join(DIRECTORY, record), 'utf8').trimEnd().split('\n')
   expect(recorded).toContain('json backup-ls $.confirmedAt required')
-  expect(recorded.filter((line) => line !== '' && !present.has(line))).toEqual([])
+
+  const lost = new Set(recorded).difference(new Set(await describeInterface()))
+  const steps = upgradeStepsAfter(basename(record, '.txt'), readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'))
+  expect([...lost].filter((line) => !isAnnounced(line, steps))).toEqual([])
+})
+
+const CHANGELOG = `# Changelog
+## 2.0.0
+### Upgrade steps
+- \`data doctor\` has no \`--server\`.
+- In \`log verify --json\`, read \`end\` in place of \`tail\`. The code \`log.torn\` is gone.
+### Corrected results
+- \`data repair --server\` works.
+## 1.0.0 - 2027-01-08
+### Upgrade steps
+- \`data undo\` has no \`--list\`.
+`
+
+test.each([
+  ['flag data:doctor --server option', true],
+  ['flag data:doctor --servers option', false],
+  ['flag data:repair --server option', false],
+  ['flag data:undo --list boolean', false],
+  ['json log-verify $.files[].tail string', true],
+  ['json log-verify $.files[].name string', false],
+  ['json log-stat $.tail string', false],
+  ['code log.torn', true],
+  ['code log.torn-tail', false],
+])('the loss of "%s" is announced: %s', (line, expected) => {
+  expect(isAnnounced(line, upgradeStepsAfter('1.0.0', CHANGELOG))).toBe(expected)
 })
 
 const object = (properties, required = Object.keys(properties)) => ({ type: 'object', properties, required })
