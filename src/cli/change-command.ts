@@ -162,12 +162,8 @@ async function askConfirmation(
   const question =
     expectedText === null ? `Apply ${plan}? [y/N] ` : `To apply ${plan}, type ${printable(expectedText)}: `
   const { createInterface } = await import('node:readline/promises')
-  const prompt = createInterface({ input, output: process.stderr })
-  try {
-    const emptyAnswerOnClose = new Promise<string>((resolve) => prompt.once('close', () => resolve('')))
-    const answer = await Promise.race([prompt.question(question, { signal }), emptyAnswerOnClose])
-    return expectedText === null ? /^y(es)?$/i.test(answer.trim()) : answer.trim() === expectedText
-  } finally {
-    prompt.close()
-  }
+  using prompt = createInterface({ input, output: process.stderr })
+  const emptyAnswerOnClose = new Promise<string>((resolve) => prompt.once('close', () => resolve('')))
+  const answer = await Promise.race([prompt.question(question, { signal }), emptyAnswerOnClose])
+  return expectedText === null ? /^y(es)?$/i.test(answer.trim()) : answer.trim() === expectedText
 }

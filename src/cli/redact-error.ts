@@ -2,7 +2,6 @@
 
 import { resolve } from 'node:path'
 import type { ZkopsError } from '../support/errors.ts'
-import { escapeRegExp } from '../support/regexp.ts'
 import { type Invocation, KEY_PATTERNS, matchesOf, type SecretArgument, secretArguments } from './secret-arguments.ts'
 
 const HIDDEN = '(hidden)'
@@ -41,7 +40,7 @@ export function redactSecretArguments(message: string, secrets: readonly SecretA
     const shellForm = secret.text.replaceAll("'", "'\\''")
     const forms = [secret.text, jsonForm, shellForm]
     if (secret.expectsFile !== undefined) forms.unshift(resolve(secret.text))
-    const anyForm = `(?:${forms.map(escapeRegExp).join('|')})`
+    const anyForm = `(?:${forms.map(RegExp.escape).join('|')})`
     const pattern = secret.text.length < MIN_DISTINCT_LENGTH ? `(?<![\\w-])${anyForm}(?![\\w-])` : anyForm
     text = text.replace(new RegExp(pattern, 'g'), HIDDEN)
   }

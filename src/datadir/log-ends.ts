@@ -30,7 +30,7 @@ const FIRST_WINDOW_BYTES = 64 << 10
  * Throws `input.*`.
  */
 export async function logEnds(file: string, limit: number): Promise<LogEnds | undefined> {
-  const handle = await openQuietly(file, 'ends').catch(throwFileError(file))
+  await using handle = await openQuietly(file, 'ends').catch(throwFileError(file))
   try {
     const { size } = await handle.stat()
     const head = await readRange(handle, 0, LOG_HEADER_BYTES + FIELD.zxid + LONG_BYTES)
@@ -44,8 +44,6 @@ export async function logEnds(file: string, limit: number): Promise<LogEnds | un
     return { firstZxid: head.readBigInt64BE(LOG_HEADER_BYTES + FIELD.zxid), lastZxid, usedBytes: end, tail }
   } catch (error) {
     throw fileError(error, file)
-  } finally {
-    await handle.close()
   }
 }
 

@@ -21,12 +21,7 @@ export interface ArrivingFile {
 export function createArrivingFile(path: string, signal: AbortSignal, sizeBytes?: number): ArrivingFile {
   closeSync(openSync(path, 'wx', 0o600))
   let writtenBytes = 0
-  let succeed!: () => void
-  let fail!: (error: unknown) => void
-  const complete = new Promise<void>((resolve, reject) => {
-    succeed = resolve
-    fail = reject
-  })
+  const { promise: complete, resolve: succeed, reject: fail } = Promise.withResolvers<void>()
   // The file may have no reader.
   complete.catch(() => {})
   deferredFiles.set(path, {

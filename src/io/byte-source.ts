@@ -6,6 +6,7 @@ import { SNAPPY_MAGIC } from '../formats/compression/snappy.ts'
 import { fileError, interrupted, throwFileError, withFileErrors, ZkopsError } from '../support/errors.ts'
 import { closeIfAbandoned } from './abandoned-files.ts'
 import { type Compression, compressionOf, createDecompressor } from './decompress.ts'
+import { disposable } from './disposable.ts'
 import type { Reopen } from './gzip-reader.ts'
 import { fromChunks, type Read, readFully } from './pieces.ts'
 import { openQuietly } from './quiet-open.ts'
@@ -46,7 +47,11 @@ export function resolveStdinPath(file: string): string {
  * Opens `file`, or standard input for `-`. `keepCompressed` disables decompression. Throws `input.missing` or
  * `input.unreadable`.
  */
-export async function openSource(file: string, signal?: AbortSignal, keepCompressed = false): Promise<ByteSource> {
+export async function openSource(
+  file: string,
+  signal?: AbortSignal,
+  keepCompressed = false,
+): Promise<ByteSource & AsyncDisposable> {
   // Standard input has no handle, and is never closed here.
   let handle: FileHandle | undefined
   try {
@@ -56,7 +61,7 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     if (stat.isDirectory()) throw new ZkopsError('input.unreadable', `${file} is a directory`, { file })
     if (handle !== undefined && !stat.isFile()) handle = await reopenNonBlocking(handle, file)
 
-    return await createSource({ file, path, handle, stat }, signal, keepCompressed)
+    return disposable(await createSource({ file, path, handle, stat }, signal, keepCompressed))
   } catch (error) {
     await handle?.close()
     throw fileError(error, file)

@@ -1,5 +1,6 @@
 import { ZkopsError } from '../support/errors.ts'
 import { type ByteSource, openSource } from './byte-source.ts'
+import { disposable } from './disposable.ts'
 import { CHUNK_BYTES } from './pieces.ts'
 
 /** Reads ascending ranges of a file. Offsets refer to the decompressed data. */
@@ -10,8 +11,8 @@ export interface RangeReader {
 }
 
 /** Throws `input.missing`, `input.unreadable`. */
-export async function openRanges(file: string, signal: AbortSignal): Promise<RangeReader> {
-  return rangesOf(file, await openSource(file, signal))
+export async function openRanges(file: string, signal: AbortSignal): Promise<RangeReader & AsyncDisposable> {
+  return disposable(rangesOf(file, await openSource(file, signal)))
 }
 
 /** Reads ranges from an open source that is positioned at byte `start`. */

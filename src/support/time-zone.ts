@@ -43,7 +43,7 @@ export const localZone: TimeZone = (timeMs) => -new Date(timeMs).getTimezoneOffs
 export function timeZoneOf(text: string): TimeZone | undefined {
   const offset = offsetMs(text)
   if (offset !== undefined) return () => offset
-  // Intl would silently pick one meaning of an abbreviation.
+  // Temporal would silently pick one meaning of an abbreviation.
   return ABBREVIATION.test(text) ? undefined : ianaZone(text)
 }
 
@@ -89,8 +89,8 @@ function offsetMs(text: string): number | undefined {
   return sign === '-' ? -ms : ms
 }
 
-function ianaZone(timeZone: string): TimeZone | undefined {
-  const format = attempt(() => new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }))
-  if (format === undefined) return undefined
-  return (timeMs) => offsetMs(format.formatToParts(timeMs).find(({ type }) => type === 'timeZoneName')!.value)!
+function ianaZone(name: string): TimeZone | undefined {
+  const zone: TimeZone = (timeMs) =>
+    Temporal.Instant.fromEpochMilliseconds(timeMs).toZonedDateTimeISO(name).offsetNanoseconds / 1e6
+  return attempt(() => zone(0)) === undefined ? undefined : zone
 }

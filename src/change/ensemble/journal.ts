@@ -144,14 +144,10 @@ function createAppender(file: string): OpenJournal {
 async function append(file: string, entry: JournalEntry): Promise<void> {
   try {
     // The file is never recreated, because a change whose journal was removed must not continue.
-    const handle = await open(file, 'r+')
-    try {
-      const { size } = await handle.stat()
-      await handle.write(toJsonLine(entry), size)
-      await handle.sync()
-    } finally {
-      await handle.close()
-    }
+    await using handle = await open(file, 'r+')
+    const { size } = await handle.stat()
+    await handle.write(toJsonLine(entry), size)
+    await handle.sync()
   } catch (error) {
     const code = systemErrorCode(error)
     if (code === undefined) throw error

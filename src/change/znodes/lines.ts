@@ -11,29 +11,25 @@ export const isCompleteLine = (line: Buffer): boolean => line.at(-1) === LINE_FE
  * one. Throws `input.*`.
  */
 export async function* readLineBatches(file: string, signal?: AbortSignal): AsyncGenerator<readonly Buffer[]> {
-  const source = await openSource(file, signal)
-  try {
-    let partial: Buffer[] = []
-    let partialBytes = 0
-    for (;;) {
-      const buffer = Buffer.allocUnsafe(PIECE_BYTES)
-      const piece = buffer.subarray(0, await source.read(buffer))
-      if (piece.length === 0) break
-      const { lines, restOffset } = splitLines(piece)
-      if (lines.length > 0 && partialBytes > 0) {
-        lines[0] = Buffer.concat([...partial, lines[0]!])
-        partial = []
-        partialBytes = 0
-      }
-      if (restOffset < piece.length) partial.push(Buffer.from(piece.subarray(restOffset)))
-      partialBytes += piece.length - restOffset
-      if (partialBytes > LIMITS.znodeLine.bytes) throw tooLarge(file, LIMITS.znodeLine)
-      yield lines
+  await using source = await openSource(file, signal)
+  let partial: Buffer[] = []
+  let partialBytes = 0
+  for (;;) {
+    const buffer = Buffer.allocUnsafe(PIECE_BYTES)
+    const piece = buffer.subarray(0, await source.read(buffer))
+    if (piece.length === 0) break
+    const { lines, restOffset } = splitLines(piece)
+    if (lines.length > 0 && partialBytes > 0) {
+      lines[0] = Buffer.concat([...partial, lines[0]!])
+      partial = []
+      partialBytes = 0
     }
-    if (partialBytes > 0) yield [Buffer.concat(partial)]
-  } finally {
-    await source.close()
+    if (restOffset < piece.length) partial.push(Buffer.from(piece.subarray(restOffset)))
+    partialBytes += piece.length - restOffset
+    if (partialBytes > LIMITS.znodeLine.bytes) throw tooLarge(file, LIMITS.znodeLine)
+    yield lines
   }
+  if (partialBytes > 0) yield [Buffer.concat(partial)]
 }
 
 /** The complete lines of a piece, and the offset of what follows them. */

@@ -1,14 +1,14 @@
 /* Recognises the places that the functions of support/advice.ts give a command. The patterns are made from their output. Pure. */
 
 import { onMemberHost, runOnHost, stepsOnMemberHost } from '../../support/advice.ts'
-import { escapeRegExp } from '../../support/regexp.ts'
 
 const COMMAND = '<command>'
 const NAME = '<name>'
 
 /** The patterns of the words in front of the command and after it. A name in them matches `namePattern`. */
 function patternsAround(advice: string, namePattern: string): { before: string; after: string } {
-  const [before = '', after = ''] = escapeRegExp(advice).replace(NAME, namePattern).split(COMMAND)
+  const patternOf = (words: string): string => words.split(NAME).map(RegExp.escape).join(namePattern)
+  const [before = '', after = ''] = advice.split(COMMAND).map(patternOf)
   return { before, after }
 }
 

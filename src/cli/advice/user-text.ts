@@ -3,7 +3,6 @@
  * masked sentence, so a name cannot pass for advice, whatever it contains.
  */
 
-import { escapeRegExp } from '../../support/regexp.ts'
 import { seenPaths } from '../../support/seen-paths.ts'
 import type { Invocation } from './invocation.ts'
 
@@ -28,7 +27,7 @@ export function maskUserText(text: string, { argv, selection, userText = [] }: T
     (name) => HAS_SEVERAL_WORDS.test(name) && text.includes(name),
   )
   // One pass from the left keeps a quote in a name from opening a word, and a name in a word from closing it.
-  const patterns = [...names.sort((a, b) => b.length - a.length).map(escapeRegExp), QUOTED_WORD]
+  const patterns = [...names.sort((a, b) => b.length - a.length).map(RegExp.escape), QUOTED_WORD]
   return text.replace(new RegExp(patterns.join('|'), 'g'), (match) => '_'.repeat(match.length))
 }
 

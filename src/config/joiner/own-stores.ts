@@ -2,7 +2,6 @@
 
 import { isIP } from 'node:net'
 import { posix } from 'node:path'
-import { escapeRegExp } from '../../support/regexp.ts'
 import type { ServerLine } from '../ensemble.ts'
 import { type Member, memberId } from '../member.ts'
 import { isPortable, peerHosts } from './addresses.ts'
@@ -26,7 +25,7 @@ export function renamedStores(source: Member, { addresses }: ServerLine): readon
     [oldHost, newHost],
     [firstLabel(oldHost), firstLabel(oldHost) === oldHost ? newHost : firstLabel(newHost)],
   ])
-  const oldName = new RegExp(`(?<![a-z0-9])(?:${[...names.keys()].map(escapeRegExp).join('|')})(?![a-z0-9])`, 'g')
+  const oldName = new RegExp(`(?<![a-z0-9])(?:${[...names.keys()].map(RegExp.escape).join('|')})(?![a-z0-9])`, 'g')
   // The directory of the configuration is the same on every member, whatever its name.
   const confDir = `${posix.dirname(source.file)}/`
   return [...source.settings.values(), ...source.flags.values()].flatMap(({ key, value: from }) => {
@@ -39,5 +38,5 @@ export function renamedStores(source: Member, { addresses }: ServerLine): readon
 export function withOwnStores(text: string, stores: readonly RenamedStore[]): string {
   const paths = new Map(stores.map(({ from, to }) => [from, to]))
   if (paths.size === 0) return text
-  return text.replace(new RegExp([...paths.keys()].map(escapeRegExp).join('|'), 'g'), (path) => paths.get(path)!)
+  return text.replace(new RegExp([...paths.keys()].map(RegExp.escape).join('|'), 'g'), (path) => paths.get(path)!)
 }

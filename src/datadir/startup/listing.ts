@@ -28,13 +28,9 @@ export function listDirectory(path: string): DirectoryListing {
 
 function namesIn(path: string): readonly string[] {
   const names: string[] = []
-  const directory = opendirSync(path)
-  try {
-    for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) names.push(entry.name)
-    return names
-  } finally {
-    directory.closeSync()
-  }
+  using directory = opendirSync(path)
+  for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) names.push(entry.name)
+  return names
 }
 
 /** Newest first. */

@@ -107,17 +107,13 @@ async function readCompressed(job: ValueJob, source: number, file: string, signa
   const { memory, count, sources, offsets, lengths, starts } = job
   const indices: number[] = []
   for (let i = 0; i < count; i++) if (sources[i] === source) indices.push(i)
-  const ranges = await openRanges(file, signal)
-  try {
-    for (const index of indices.sort((a, b) => offsets[a]! - offsets[b]!)) {
-      let writeAt = starts[index]!
-      await ranges.copy(offsets[index]!, offsets[index]! + lengths[index]!, async (bytes) => {
-        memory.set(bytes, writeAt)
-        writeAt += bytes.length
-      })
-    }
-  } finally {
-    await ranges.close()
+  await using ranges = await openRanges(file, signal)
+  for (const index of indices.sort((a, b) => offsets[a]! - offsets[b]!)) {
+    let writeAt = starts[index]!
+    await ranges.copy(offsets[index]!, offsets[index]! + lengths[index]!, async (bytes) => {
+      memory.set(bytes, writeAt)
+      writeAt += bytes.length
+    })
   }
 }
 

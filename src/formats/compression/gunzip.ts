@@ -8,8 +8,9 @@
  *   gzip   => member+
  *   member => header deflated crc32:u32 size:u32                         RFC 1952, little-endian
  */
+
+import { crc32 } from 'node:zlib'
 import { Inflate } from 'pako'
-import { crc32 } from '../checksum/crc32.ts'
 import { FormatError } from '../errors.ts'
 import { DEFLATE_METHOD, GZIP_MAGIC } from './gzip-header.ts'
 

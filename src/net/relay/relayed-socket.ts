@@ -16,8 +16,7 @@ export class RelayedSocket extends Duplex implements Transport {
   readonly #where: string
   readonly #isRequest: boolean
   readonly #startedAt = performance.now()
-  readonly #fault: Promise<RelayError | null>
-  #setFault: (fault: RelayError | null) => void = () => {}
+  readonly #fault = Promise.withResolvers<RelayError | null>()
   #delayMs = 0
   #sentAt: number | undefined
   #receivedAt = 0
@@ -34,9 +33,6 @@ export class RelayedSocket extends Duplex implements Transport {
     this.#output = output
     this.#where = where
     this.#isRequest = use === 'request'
-    this.#fault = new Promise((resolve) => {
-      this.#setFault = resolve
-    })
   }
 
   /** The time from the first write to the last received byte, less the relay's round trip. 0 if nothing was sent. */
@@ -49,7 +45,7 @@ export class RelayedSocket extends Duplex implements Transport {
     this.destroy()
     // The relay of an abandoned connection does not keep the process alive, so an idle timer does that while waiting.
     const keepAlive = setInterval(() => {}, 1000)
-    return this.#fault.finally(() => clearInterval(keepAlive))
+    return this.#fault.promise.finally(() => clearInterval(keepAlive))
   }
 
   /** The relay has connected. Returns how long that took, which is one round trip. */
@@ -86,7 +82,7 @@ export class RelayedSocket extends Duplex implements Transport {
 
   failed(why: string): void {
     const error = new RelayError(this.#where, why)
-    this.#setFault(error)
+    this.#fault.resolve(error)
     this.#output.resume()
     this.destroy(error)
   }
@@ -98,7 +94,7 @@ export class RelayedSocket extends Duplex implements Transport {
     // A response ends when the server closes the connection. If zkops had given up by then, the response was late.
     const hasMissedEnd = this.#isRequest && this.destroyed && !this.wasCut
     const isLate = this.#deliveredBytes < this.#size || hasMissedEnd
-    this.#setFault(isLate ? new RelayError(this.#where, LATE_RESPONSE) : null)
+    this.#fault.resolve(isLate ? new RelayError(this.#where, LATE_RESPONSE) : null)
     if (!this.destroyed) this.push(null)
   }
 

@@ -12,8 +12,7 @@ export class ProcessExit {
   readonly #child: ChildProcess
   readonly #pid: number
   readonly #exitCode: Promise<number | null>
-  readonly #abandonment: Promise<null>
-  #resolveAbandonment: (noExitCode: null) => void = () => {}
+  readonly #abandonment = Promise.withResolvers<null>()
   #killTimer: NodeJS.Timeout | undefined
   #lingerTimer: NodeJS.Timeout | undefined
 
@@ -21,9 +20,6 @@ export class ProcessExit {
     this.#child = child
     this.#pid = pid
     this.#exitCode = new Promise((resolve) => child.once('exit', resolve))
-    this.#abandonment = new Promise((resolve) => {
-      this.#resolveAbandonment = resolve
-    })
   }
 
   get isLingering(): boolean {
@@ -32,11 +28,11 @@ export class ProcessExit {
 
   /** Returns the exit code, or null if a signal ended the process or the wait was abandoned. */
   wait(): Promise<number | null> {
-    return Promise.race([this.#exitCode, this.#abandonment])
+    return Promise.race([this.#exitCode, this.#abandonment.promise])
   }
 
   abandon(): void {
-    this.#resolveAbandonment(null)
+    this.#abandonment.resolve(null)
   }
 
   /** Gives a process whose work is complete a short time to exit. */

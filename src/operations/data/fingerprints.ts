@@ -1,7 +1,7 @@
 /* Reduces znodes to values that can be compared between restored trees, logs and running servers. */
 
+import { crc32 } from 'node:zlib'
 import type { Acl } from '../../change/znodes/model.ts'
-import { crc32 } from '../../formats/checksum/crc32.ts'
 
 /** Whether all members must have the same znode at this path. */
 export const isShared = (path: string): boolean => !path.startsWith('/zookeeper/')

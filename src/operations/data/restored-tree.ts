@@ -3,9 +3,9 @@
  * tree, with one row for each znode. The proof records which zxids were replayed, and whether their digests matched.
  */
 
+import { crc32 } from 'node:zlib'
 import type { Acl } from '../../change/znodes/model.ts'
 import type { Restored } from '../../datadir/read/restore.ts'
-import { crc32 } from '../../formats/checksum/crc32.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
 import { DIGEST_STAT, nodeKind } from '../../formats/snapshot/node.ts'

@@ -82,16 +82,12 @@ export class VerifyAhead {
       if (sizes[index] === 0) continue
       const runs: CleanRun[] = []
       this.#runs.set(this.#logs[index]!, runs)
-      const handle = await openQuietly(this.#logs[index]!.file)
-      try {
-        for (let to = sizes[index]!; to > 0; to -= rangeBytes) {
-          const from = Math.max(0, to - rangeBytes)
-          if (this.#hasReaderPassed(index, from)) return
-          const run = await this.#thread.run({ fd: handle.fd, from, to })
-          if (run.lastOffset > run.firstOffset) runs.push(run)
-        }
-      } finally {
-        await handle.close()
+      await using handle = await openQuietly(this.#logs[index]!.file)
+      for (let to = sizes[index]!; to > 0; to -= rangeBytes) {
+        const from = Math.max(0, to - rangeBytes)
+        if (this.#hasReaderPassed(index, from)) return
+        const run = await this.#thread.run({ fd: handle.fd, from, to })
+        if (run.lastOffset > run.firstOffset) runs.push(run)
       }
     }
   }

@@ -134,18 +134,14 @@ export async function* sandboxLogs(
   const { spec: sandbox, ids } = await resolveServers(words)
   if (ids.length !== 1) throw new ZkopsError('usage', `specify one server of ${sandbox.name}: ${ids.join(', ')}`)
   const logFile = (await observe(sandbox, signal)).servers.find(({ id }) => id === ids[0])!.logFile
-  const handle = await open(logFile, 'r')
-  try {
-    for (;;) {
-      const chunk = new Uint8Array(CHUNK_BYTES)
-      const { bytesRead } = await handle.read(chunk, 0, CHUNK_BYTES, null)
-      // An abort only cuts the sleep short. The loop then reads what is left, and returns.
-      if (bytesRead > 0) yield chunk.subarray(0, bytesRead)
-      else if (!follow || signal.aborted) return
-      else await sleep(FOLLOW_POLL_MS, undefined, { signal }).catch(() => {})
-    }
-  } finally {
-    await handle.close()
+  await using handle = await open(logFile, 'r')
+  for (;;) {
+    const chunk = new Uint8Array(CHUNK_BYTES)
+    const { bytesRead } = await handle.read(chunk, 0, CHUNK_BYTES, null)
+    // An abort only cuts the sleep short. The loop then reads what is left, and returns.
+    if (bytesRead > 0) yield chunk.subarray(0, bytesRead)
+    else if (!follow || signal.aborted) return
+    else await sleep(FOLLOW_POLL_MS, undefined, { signal }).catch(() => {})
   }
 }
 

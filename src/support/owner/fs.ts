@@ -132,18 +132,11 @@ export async function copyFile(from: string, to: string): Promise<void> {
   const descriptor = await asOwner([from], (path) => sync.openSync(path, READ_ENTRY))
   try {
     const stats = sync.fstatSync(descriptor)
-    const copy = await createFile(to, stats.mode & 0o700, stats)
-    try {
-      await fs.writeFile(
-        copy,
-        sync.createReadStream(from, { fd: descriptor, autoClose: false, highWaterMark: 1 << 20 }),
-      )
-      await copy.chmod(stats.mode & 0o777)
-      await copy.utimes(stats.atimeMs / 1000, stats.mtimeMs / 1000)
-      await copy.sync()
-    } finally {
-      await copy.close()
-    }
+    await using copy = await createFile(to, stats.mode & 0o700, stats)
+    await fs.writeFile(copy, sync.createReadStream(from, { fd: descriptor, autoClose: false, highWaterMark: 1 << 20 }))
+    await copy.chmod(stats.mode & 0o777)
+    await copy.utimes(stats.atimeMs / 1000, stats.mtimeMs / 1000)
+    await copy.sync()
   } finally {
     sync.closeSync(descriptor)
   }

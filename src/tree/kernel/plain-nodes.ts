@@ -1,4 +1,4 @@
-import { crc32 } from '../../formats/checksum/crc32.ts'
+import { crc32 } from 'node:zlib'
 import { DIGEST_STAT, type NodeKind, nodeKind, STAT, STAT_BYTES } from '../../formats/snapshot/node.ts'
 import { CHARSET, type Charset, type Stat, type TreeCounts, type ValueLocation } from './tree-kernel.ts'
 

@@ -35,10 +35,7 @@ export async function withReaders<T>(
 ): Promise<T> {
   // A connection lasts only as long as its callback. Each callback therefore hands out its reader, and then waits for
   // `released`, which resolves when `work` has ended.
-  let release = (): void => {}
-  const released = new Promise<void>((resolve) => {
-    release = resolve
-  })
+  const { promise: released, resolve: release } = Promise.withResolvers<void>()
   const sessions: Promise<unknown>[] = []
   const openReader = (member: ObservedMember): Promise<MemberReader> =>
     new Promise((resolve, reject) => {

@@ -1,6 +1,7 @@
 /* The snapshot kernel in JavaScript. It is used where WebAssembly SIMD is missing, and as a test reference. */
+
+import { crc32 } from 'node:zlib'
 import { adler32 } from '../../checksum/adler32.ts'
-import { crc32 } from '../../checksum/crc32.ts'
 import { INT_BYTES, NULL_LENGTH } from '../../jute/sizes.ts'
 import { PlainMemory } from '../../kernel/plain-memory.ts'
 import { AFTER_DATA_BYTES, SLASH, STAT, statInDigestOrder } from '../node.ts'

@@ -60,7 +60,7 @@ export class Client {
   #failedRounds = 0
   /** Set from an expiry until the next session has been reported. */
   #hasExpired = false
-  #onLost: (error: ZkopsError) => void = () => {}
+  readonly #loss = Promise.withResolvers<ZkopsError>()
   #onClosed: () => void = () => {}
   readonly #abort = (): void => this.queue.end(this.#options.signal?.reason, { certain: true })
 
@@ -76,9 +76,7 @@ export class Client {
     this.queue = new RequestQueue(options)
     this.granted = handshake.granted
     this.#isResumable = !handshake.granted.readOnly
-    this.lost = new Promise((resolve) => {
-      this.#onLost = resolve
-    })
+    this.lost = this.#loss.promise
     onAbort(options.signal, this.#abort)
     if (options.signal?.aborted) this.#abort()
     this.#attach(handshake)
@@ -178,7 +176,7 @@ export class Client {
     this.#sessionEnd.abort()
     this.queue.end(error, { certain })
     this.#connection?.end(error)
-    this.#onLost(error)
+    this.#loss.resolve(error)
   }
 
   /** Retries until the session is closed. Expiry cannot be determined locally, because an election renews sessions. */

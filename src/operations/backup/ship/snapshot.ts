@@ -33,14 +33,10 @@ export async function contentHashOf(source: Source, snapshot: SourceFile): Promi
 }
 
 async function trailerHash(file: string): Promise<string> {
-  const handle = await open(file)
-  try {
-    const { size } = await handle.stat()
-    const { buffer } = await handle.read(Buffer.alloc(TRAILER_BYTES), { position: Math.max(0, size - TRAILER_BYTES) })
-    return sha256(`${size} ${buffer.toString('hex')}`).slice(0, 16)
-  } finally {
-    await handle.close()
-  }
+  await using handle = await open(file)
+  const { size } = await handle.stat()
+  const { buffer } = await handle.read(Buffer.alloc(TRAILER_BYTES), { position: Math.max(0, size - TRAILER_BYTES) })
+  return sha256(`${size} ${buffer.toString('hex')}`).slice(0, 16)
 }
 
 /**

@@ -76,10 +76,7 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
 }
 
 function createWatcher() {
-  let notify: (type: WatchEvent['type']) => void = () => {}
-  const type = new Promise<WatchEvent['type']>((resolve) => {
-    notify = resolve
-  })
+  const { promise: type, resolve: notify } = Promise.withResolvers<WatchEvent['type']>()
   return { type, onEvent: (event: WatchEvent) => notify(event.type) }
 }
 

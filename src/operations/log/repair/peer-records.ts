@@ -74,18 +74,14 @@ export async function matchPeerRecords(
   damagedRange: DamagedRange,
   options: ReadOptions,
 ): Promise<PeerFill | undefined> {
-  const reader = await openRanges(damagedRange.file, options.signal)
-  try {
-    const matcher = createRecordMatcher(peer, damagedRange, reader)
-    const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
-    for await (const part of read()) {
-      if (part.kind !== 'records' || zxidAt(part, part.count - 1) < damagedRange.after) continue
-      if (!(await matcher.scanBatch(part))) break
-    }
-    return matcher.fill()
-  } finally {
-    await reader.close()
+  await using reader = await openRanges(damagedRange.file, options.signal)
+  const matcher = createRecordMatcher(peer, damagedRange, reader)
+  const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
+  for await (const part of read()) {
+    if (part.kind !== 'records' || zxidAt(part, part.count - 1) < damagedRange.after) continue
+    if (!(await matcher.scanBatch(part))) break
   }
+  return matcher.fill()
 }
 
 /** Follows a peer's records through a damaged range, which `reader` reads. */

@@ -15,23 +15,19 @@ export async function* readRun(
 ): AsyncGenerator<RecordBatch> {
   // The scan starts at the run and never reads the file's header, so it is given a standard one.
   const header = readLogHeader(writeLogHeader())
-  const source = await openSource(file, signal)
-  try {
-    let at = 0
-    // A compressed source cannot seek, so the bytes before the run are read and discarded.
-    const read = async (into: Uint8Array): Promise<number> => {
-      while (at < run.from) {
-        const skipped = await source.read(into.subarray(0, Math.min(into.length, run.from - at)))
-        if (skipped === 0) return 0
-        at += skipped
-      }
-      const count = await source.read(into.subarray(0, Math.min(into.length, run.to - at)))
-      at += count
-      return count
+  await using source = await openSource(file, signal)
+  let at = 0
+  // A compressed source cannot seek, so the bytes before the run are read and discarded.
+  const read = async (into: Uint8Array): Promise<number> => {
+    while (at < run.from) {
+      const skipped = await source.read(into.subarray(0, Math.min(into.length, run.from - at)))
+      if (skipped === 0) return 0
+      at += skipped
     }
-    const from = { header, offset: run.from, lastZxid: run.firstZxid - 1n }
-    yield* scanLog(createKernel(), read, { limit: payloadLimit(juteMaxbuffer), from })
-  } finally {
-    await source.close()
+    const count = await source.read(into.subarray(0, Math.min(into.length, run.to - at)))
+    at += count
+    return count
   }
+  const from = { header, offset: run.from, lastZxid: run.firstZxid - 1n }
+  yield* scanLog(createKernel(), read, { limit: payloadLimit(juteMaxbuffer), from })
 }

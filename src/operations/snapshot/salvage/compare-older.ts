@@ -3,7 +3,7 @@
  * values differ, the one in the damaged snapshot is corrupt.
  */
 
-import { crc32 } from '../../../formats/checksum/crc32.ts'
+import { crc32 } from 'node:zlib'
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { AFTER_DATA_BYTES, STAT, statInDigestOrder } from '../../../formats/snapshot/node.ts'

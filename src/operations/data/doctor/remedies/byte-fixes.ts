@@ -45,14 +45,10 @@ async function findFixInRecord(
   offset: number,
   { signal, settings }: JudgeOptions,
 ): Promise<ByteFix | undefined> {
-  const source = await openSource(file, signal)
-  try {
-    const head = await source.readAt!(offset, RECORD_HEAD_BYTES)
-    const length = new DataView(head.buffer).getInt32(FIELD.length)
-    const record = await source.readAt!(offset, RECORD_HEAD_BYTES + Math.min(length, settings.limit))
-    const fix = findByteFix(record)
-    return fix && { offset: offset + fix.offset, value: fix.value }
-  } finally {
-    await source.close()
-  }
+  await using source = await openSource(file, signal)
+  const head = await source.readAt!(offset, RECORD_HEAD_BYTES)
+  const length = new DataView(head.buffer).getInt32(FIELD.length)
+  const record = await source.readAt!(offset, RECORD_HEAD_BYTES + Math.min(length, settings.limit))
+  const fix = findByteFix(record)
+  return fix && { offset: offset + fix.offset, value: fix.value }
 }
