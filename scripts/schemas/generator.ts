@@ -23,7 +23,7 @@ const CONFIG = {
   expose: 'none',
   topRef: false,
   jsDoc: 'basic',
-  extraTags: ['asType', 'closed', 'optional'],
+  extraTags: ['asType', 'closed'],
   functions: 'comment',
   sortProps: false,
   encodeRefs: false,

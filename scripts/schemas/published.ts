@@ -21,7 +21,7 @@ export function published(title: string, forms: readonly Schema[]): Schema {
 }
 
 function convert(source: Schema, names: ReadonlyMap<string, string>): Schema {
-  const { $schema, definitions, title, asType, optional, closed, ...schema } = source
+  const { $schema, definitions, title, asType, closed, ...schema } = source
   const nested = (one: unknown): Schema => reference(one as Schema, names) ?? convert(one as Schema, names)
   const { $ref, description, properties, items, additionalProperties } = schema
   if (schema.$comment !== undefined) throw new Error(`${schema.$comment} has no JSON form`)
@@ -29,7 +29,6 @@ function convert(source: Schema, names: ReadonlyMap<string, string>): Schema {
   if (typeof $ref === 'string') schema.$ref = `#/$defs/${names.get($ref.replace('#/definitions/', ''))}`
   if (typeof description === 'string') schema.description = description.replace(/\s+/g, ' ')
   if (properties) schema.properties = Object.fromEntries(Object.entries(properties).map(([k, v]) => [k, nested(v)]))
-  if (schema.required) schema.required = schema.required.filter((name) => !properties?.[name]?.optional)
   // Objects are open unless tagged @closed, because later releases may add fields.
   if (additionalProperties === false && !closed) delete schema.additionalProperties
   if (typeof additionalProperties === 'object') schema.additionalProperties = nested(additionalProperties)

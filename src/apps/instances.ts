@@ -25,10 +25,7 @@ export interface Registration {
    * Cloud status other than UP.
    */
   readonly enabled: boolean
-  /**
-   * @description Spring Cloud's status, such as UP or OUT_OF_SERVICE.
-   * @optional
-   */
+  /** @description Spring Cloud's status, such as UP or OUT_OF_SERVICE. */
   readonly status: string | null
   /** @description Curator's ServiceType, or the protocol of a Dubbo provider. */
   readonly type: string

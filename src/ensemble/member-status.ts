@@ -33,10 +33,7 @@ export interface MemberHealth extends MemberPlace {
   readonly reason: string | null
   /** @description Why a member that does not respond is unknown instead of down. cut-off: no member can be reached. */
   readonly unreachable?: ObservedMember['unreachable']
-  /**
-   * @description What kubectl, docker or podman reports about a member that does not respond.
-   * @optional
-   */
+  /** @description What kubectl, docker or podman reports about a member that does not respond. */
   readonly platform?: PlatformState | undefined
 }
 

@@ -19,10 +19,7 @@ export interface QuorumView {
   readonly serving: Count
   /** The number of further failures that the quorum tolerates. */
   readonly canLose: Count
-  /**
-   * @description Serving voters with weight 0, if any. Both serving and needed include them.
-   * @optional
-   */
+  /** @description Serving voters with weight 0, if any. Both serving and needed include them. */
   readonly weightless?: Count
 }
 

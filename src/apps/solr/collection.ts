@@ -17,10 +17,7 @@ export interface SolrCollection {
   readonly health: Health | null
   readonly configName: string | null
   readonly perReplicaState: boolean | null
-  /**
-   * @description Whether it rejects updates. Null if its state is unknown.
-   * @optional
-   */
+  /** @description Whether it rejects updates. Null if its state is unknown. */
   readonly readOnly: boolean | null
   /** @description The code of its first warning or error. */
   readonly problem: string | null

@@ -27,10 +27,7 @@ export interface NetworkMember {
   readonly peers: readonly PeerAddress[]
   /** @description How the queries failed, if the member accepts connections but does not respond. */
   readonly silent: string | null
-  /**
-   * @description Present for an observer that connects to observer masters: their port, or null if that is unknown.
-   * @optional
-   */
+  /** @description Present for an observer that connects to observer masters: their port, or null if that is unknown. */
   readonly observerMasterPort?: Count | null
 }
 

@@ -30,10 +30,7 @@ export interface SilenceResult {
   readonly file: string
   /** Null if no window is active. */
   readonly silence: Silence | null
-  /**
-   * @description The checks that the window applies to; null if there is no window.
-   * @optional
-   */
+  /** @description The checks that the window applies to; null if there is no window. */
   readonly scope: WindowScope | null
 }
 

@@ -7,10 +7,7 @@ export interface PlatformState {
    * about the server in it.
    */
   readonly state: 'down' | 'held' | 'missing' | 'running' | 'unknown'
-  /**
-   * @description The platform keeps restarting the container, which may be running at this moment.
-   * @optional
-   */
+  /** @description The platform keeps restarting the container, which may be running at this moment. */
   readonly isCrashLoop?: true
   readonly reason: string
   readonly remedy: string

@@ -15,14 +15,9 @@ export interface RestartRecord {
    * the container was started on request, the host has booted, or the platform could not be queried.
    */
   readonly kind: 'oom-killed' | 'exited' | 'unrecorded'
-  /**
-   * @description The automatic restarts of this pod or container.
-   * @optional
-   */
+  /** @description The automatic restarts of this pod or container. */
   readonly restarts?: Count | undefined
-  /** @optional */
   readonly exitCode?: Int | undefined
-  /** @optional */
   readonly endedAt?: IsoTime | undefined
   readonly reason: string
   readonly remedy: string

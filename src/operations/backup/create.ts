@@ -48,10 +48,7 @@ export interface Added {
 
 export interface CreateResult extends Pick<TimelineSummary, 'timeline' | 'ranges' | 'gaps'> {
   readonly repository: string
-  /**
-   * @description Whether this backup created the repository.
-   * @optional
-   */
+  /** @description Whether this backup created the repository. */
   readonly created: boolean
   readonly source: string
   readonly added: Added

@@ -26,21 +26,12 @@ export interface TimelineSummary {
   /** @description The timeline that this one branches from, after a restore or a rollback. */
   readonly parent: PositiveInt | null
   readonly forkZxid: bigint | null
-  /**
-   * @description Whether it could be the timeline of the ensemble. "latest" needs --timeline if several are.
-   * @optional
-   */
+  /** @description Whether it could be the timeline of the ensemble. "latest" needs --timeline if several are. */
   readonly live: boolean
   readonly ranges: readonly RestorableRange[]
-  /**
-   * @description The newest point that a replay by a backup or an archiver has reached; null if none is recorded.
-   * @optional
-   */
+  /** @description The newest point that a replay by a backup or an archiver has reached; null if none is recorded. */
   readonly replayedZxid: bigint | null
-  /**
-   * @description Restorable points on this timeline that the ensemble lost in a rollback.
-   * @optional
-   */
+  /** @description Restorable points on this timeline that the ensemble lost in a rollback. */
   readonly abandoned: readonly RestorableRange[]
   readonly gaps: readonly Gap[]
   /** @description Archived proposals that a later leader did not keep, and that nothing confirms as committed. */

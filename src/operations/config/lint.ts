@@ -50,10 +50,7 @@ export interface LintResult {
   readonly files: readonly string[]
   readonly verdicts: readonly FileVerdict[]
   readonly findings: readonly Finding[]
-  /**
-   * Findings suppressed by --ignore or a comment.
-   * @optional
-   */
+  /** Findings suppressed by --ignore or a comment. */
   readonly ignored: readonly Finding[]
 }
 

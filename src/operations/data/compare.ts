@@ -74,10 +74,7 @@ export interface ComparedData {
 export interface CompareDataResult {
   /** @description The worst verdict of all pairs; see log diff. */
   readonly verdict: CompareLogsResult['verdict']
-  /**
-   * @description Whether the trees of the directories are the same.
-   * @optional
-   */
+  /** @description Whether the trees of the directories are the same. */
   readonly data: ComparedData
   /** @description The zxid range that all directories hold; null if there is none. */
   readonly common: CompareLogsResult['common']

@@ -100,22 +100,12 @@ export interface LatestExpiry {
   readonly time: IsoTime | null
   /** @description The number of all expired sessions in the logs. */
   readonly count: Count
-  /**
-   * @description The session id. Absent if the log has too many expiries to keep each.
-   * @optional
-   */
+  /** @description The session id. Absent if the log has too many expiries to keep each. */
   readonly session?: string | undefined
-  /** @optional */
   readonly timeoutMs?: Count | undefined
-  /**
-   * @description The address from which the client returned with that session.
-   * @optional
-   */
+  /** @description The address from which the client returned with that session. */
   readonly client?: string | undefined
-  /**
-   * @description The command that shows the session's ephemeral znodes, if the member's host was read.
-   * @optional
-   */
+  /** @description The command that shows the session's ephemeral znodes, if the member's host was read. */
   readonly next?: string | undefined
 }
 
@@ -201,36 +191,21 @@ export interface DiagnoseResult {
   readonly cause: string | null
   /** @description The likely cause comes first, and every cause precedes its consequences. */
   readonly findings: readonly DiagnosisFinding[]
-  /**
-   * @description What to do about the present faults, in order. Empty if there is none.
-   * @optional
-   */
+  /** @description What to do about the present faults, in order. Empty if there is none. */
   readonly recovery: readonly RecoveryStep[]
   /** @description The state at the time of the health check, if there was one. */
   readonly present?: Present
   readonly servers: readonly DiagnosedServer[]
-  /**
-   * @description The applications whose logs have records of a ZooKeeper client.
-   * @optional
-   */
+  /** @description The applications whose logs have records of a ZooKeeper client. */
   readonly clients: readonly DiagnosedClient[]
-  /**
-   * @description The number of records that no rule explains and that are not known to be routine.
-   * @optional
-   */
+  /** @description The number of records that no rule explains and that are not known to be routine. */
   readonly unexplained: { readonly errors: Count; readonly warnings: Count }
-  /**
-   * @description The warnings and errors that were classified as routine, grouped by kind, the most frequent first.
-   * @optional
-   */
+  /** @description The warnings and errors that were classified as routine, grouped by kind, the most frequent first. */
   readonly routine: readonly RoutineRecords[]
   /** @description In time order. Events without a time come first. */
   readonly events: readonly TimelineEvent[]
   readonly leaderless: readonly LeaderlessPeriod[]
-  /**
-   * @description The latest expired session, if the logs show one.
-   * @optional
-   */
+  /** @description The latest expired session, if the logs show one. */
   readonly latestExpiry?: LatestExpiry | undefined
   readonly logs: readonly DiagnosedLog[]
   readonly directories: readonly DiagnosedDirectory[]

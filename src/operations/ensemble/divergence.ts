@@ -50,24 +50,17 @@ export interface ComparedTrees {
 export interface Divergence extends EnsembleSample {
   /** @description unknown: not every member could be compared. */
   readonly verdict: 'same' | 'diverged' | 'unknown'
-  /**
-   * @description The zxid up to which the data is the same, or at which it differs; null if the verdict is unknown.
-   * @optional
-   */
+  /** @description The zxid up to which the data is the same, or at which it differs; null if the verdict is unknown. */
   readonly zxid: bigint | null
   /**
    * @description Whether all ACLs of all members were compared. If not, the verdict "same" is based on digests, which
    * do not cover ACLs.
-   * @optional
    */
   readonly aclsCompared: boolean
   /** @description Number of zxids at which the digests of at least two members could be compared. */
   readonly compared: Count
   readonly firstDifference: DigestDifference | null
-  /**
-   * @description Null if no znodes were read.
-   * @optional
-   */
+  /** @description Null if no znodes were read. */
   readonly trees: ComparedTrees | null
   readonly members: readonly DivergenceMember[]
   readonly findings: readonly Finding[]

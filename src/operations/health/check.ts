@@ -84,10 +84,7 @@ export interface ClientPortHealth {
 }
 
 export interface CheckedMember extends MemberHealth {
-  /**
-   * @description Empty for a member that serves no clients. Absent if the rule client-port is off.
-   * @optional
-   */
+  /** @description Empty for a member that serves no clients. Absent if the rule client-port is off. */
   readonly clientPorts?: readonly ClientPortHealth[] | undefined
   /** @description Present if the member serves outside the quorum, as a standalone server or beside another leader. */
   readonly outsider?: true | undefined
@@ -113,10 +110,7 @@ export interface HealthResult extends VoterSummary {
   readonly findings: readonly Finding[]
   /** @description Every rule that was selected. Its status is unknown if it lacked data and found no fault. */
   readonly checks: readonly RuleCheck[]
-  /**
-   * @description The step that would give the most rules their missing data. Absent if there is none.
-   * @optional
-   */
+  /** @description The step that would give the most rules their missing data. Absent if there is none. */
   readonly toCheckMore?: string | undefined
   /** @description The command that plans the recovery. Present if there is a warning or an error. */
   readonly next?: string
@@ -126,7 +120,6 @@ export interface HealthResult extends VoterSummary {
   readonly state: string | null
   /**
    * @description With --changes: the open and the ended faults, or none if no message is due. Null if no state is kept.
-   * @optional
    */
   readonly changes?: readonly FaultChange[] | null | undefined
 }

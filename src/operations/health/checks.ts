@@ -13,15 +13,9 @@ import type { HealthView } from './view.ts'
 export interface RuleCheck {
   readonly code: string
   readonly status: HealthStatus
-  /**
-   * @description Why the rule was not checked. It begins with the members concerned, unless all are.
-   * @optional
-   */
+  /** @description Why the rule was not checked. It begins with the members concerned, unless all are. */
   readonly notChecked?: string
-  /**
-   * @description The members on which the rule was not checked, if it was on the others.
-   * @optional
-   */
+  /** @description The members on which the rule was not checked, if it was on the others. */
   readonly notCheckedOn?: string
 }
 

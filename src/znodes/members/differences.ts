@@ -14,10 +14,7 @@ import { type ConfirmedDifference, isUnreadableCopy, type Round, type ZnodePart 
 export interface MemberCopy {
   readonly member: string
   readonly state: 'found' | 'missing' | 'unreadable'
-  /**
-   * @description The error with which the member fails to serve the znode.
-   * @optional
-   */
+  /** @description The error with which the member fails to serve the znode. */
   readonly error?: string
   readonly stat?: CopyStat
   /** @description Without password hashes. */

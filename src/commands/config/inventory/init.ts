@@ -13,7 +13,6 @@ import type { ChangeResult, PlanResult } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 
 type InitResult = (PlanResult | ChangeResult) & {
-  /** @optional */
   readonly jobs: readonly JobReadiness[]
 }
 

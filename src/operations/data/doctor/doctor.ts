@@ -54,10 +54,7 @@ export interface DoctorOptions
 }
 
 export interface DoctorFacts extends ServerFacts {
-  /**
-   * @description The uid for which permissions were checked.
-   * @optional
-   */
+  /** @description The uid for which permissions were checked. */
   readonly user: Fact<Int | null>
 }
 
@@ -70,30 +67,21 @@ export interface DoctorResult {
   /**
    * @description The remedies for the faults that a start meets after the first remedy that is not a prerequisite, in
    * the order in which to apply them.
-   * @optional
    */
   readonly followUps: readonly Remedy[]
   /** @description The files that the server inspects, in startup order. */
   readonly chain: readonly ChainLink[]
-  /**
-   * @description What is known about the server. The value of an unknown fact is an assumption.
-   * @optional
-   */
+  /** @description What is known about the server. The value of an unknown fact is an assumption. */
   readonly evidence: DoctorFacts
   /**
    * @description Facts that affect the result but could not be determined. If there are any, the result is based on an
    * assumption.
-   * @optional
    */
   readonly unknowns: readonly Unknown[]
-  /**
-   * @description The prediction for each group of possible releases or roles; empty if they all agree.
-   * @optional
-   */
+  /** @description The prediction for each group of possible releases or roles; empty if they all agree. */
   readonly alternatives: readonly Alternative[]
   /**
    * @description The check of the ports, which needs the server's host. Without it, the outcome covers only the files.
-   * @optional
    */
   readonly ports: PortCheck
 }

@@ -46,10 +46,7 @@ export interface UndoListing {
     /** @description The command that undoes the change. */
     readonly undo: string
   }[]
-  /**
-   * @description Bundles that are damaged or have an unsupported format version.
-   * @optional
-   */
+  /** @description Bundles that are damaged or have an unsupported format version. */
   readonly unreadable: readonly UnreadableBundle[]
 }
 

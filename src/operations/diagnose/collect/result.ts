@@ -66,50 +66,29 @@ export interface CollectedMember {
   readonly hostname: string | null
   /** @description The server process: suspended by a signal, absent, or unknown if processes cannot be seen. */
   readonly process: ProcessState
-  /**
-   * @description What kubectl, docker or podman reports about a member that does not respond.
-   * @optional
-   */
+  /** @description What kubectl, docker or podman reports about a member that does not respond. */
   readonly platform?: PlatformState | undefined
-  /**
-   * @description The systemd unit that runs the server.
-   * @optional
-   */
+  /** @description The systemd unit that runs the server. */
   readonly unit?: CollectedUnit | undefined
-  /**
-   * @description The latest start of the server, by the host's clock.
-   * @optional
-   */
+  /** @description The latest start of the server, by the host's clock. */
   readonly startedAt?: IsoTime | undefined
   /**
    * @description What the pod, container or host shows about the previous run, if the server was restarted in the period.
-   * @optional
    */
   readonly restart?: RestartRecord | undefined
-  /**
-   * @description The latest heap dump in the period that precedes the running process.
-   * @optional
-   */
+  /** @description The latest heap dump in the period that precedes the running process. */
   readonly heapDump?: CollectedHeapDump | undefined
-  /**
-   * @description The release of the jar beside the launcher of a stopped server.
-   * @optional
-   */
+  /** @description The release of the jar beside the launcher of a stopped server. */
   readonly installedVersion?: string | undefined
   /**
    * @description What prevents a start on the present files and ports. Checked only for a member that does not answer.
-   * @optional
    */
   readonly startFaults?: readonly Finding[] | undefined
-  /**
-   * @description Why the member's data files had to be read. Absent if nothing suggested a fault in them.
-   * @optional
-   */
+  /** @description Why the member's data files had to be read. Absent if nothing suggested a fault in them. */
   readonly readReason?: ReadReason | undefined
   /**
    * @description The errors in the data files that do not prevent a start, such as lost transactions. Absent if the files
    * were not read.
-   * @optional
    */
   readonly fileFaults?: readonly Finding[] | undefined
   /** @description Whether the member answered the health check. */
@@ -130,13 +109,9 @@ export interface CollectedMember {
   /**
    * @description The last transaction in the member's files. Read only while the ensemble has no leader.
    * @pattern ^0x[0-9a-f]{1,16}$
-   * @optional
    */
   readonly lastZxid?: string | undefined
-  /**
-   * @description The server's pid file, if it names another program.
-   * @optional
-   */
+  /** @description The server's pid file, if it names another program. */
   readonly stalePidFile?: string | undefined
   readonly files: readonly CollectedFile[]
   readonly logs: readonly CollectedLog[]

@@ -46,10 +46,7 @@ export interface CanaryResult extends Pick<HealthResult, 'ensemble' | 'at' | 'to
   readonly status: HealthStatus
   /** @description Null without --performance. */
   readonly verdict: 'pass' | 'fail' | null
-  /**
-   * @description The client that ran the test: native is the official C client, builtin is the one in zkops.
-   * @optional
-   */
+  /** @description The client that ran the test: native is the official C client, builtin is the one in zkops. */
   readonly client: ClientName
   readonly parent: string
   readonly rounds: Count

@@ -75,10 +75,7 @@ export interface CertsResult {
   readonly at: IsoTime
   readonly ports: readonly PortCertificates[]
   readonly stores: readonly StoreCertificates[]
-  /**
-   * @description The client certificate that zkops presents, followed by its issuers.
-   * @optional
-   */
+  /** @description The client certificate that zkops presents, followed by its issuers. */
   readonly caller: readonly CertificateView[]
   readonly findings: readonly Finding[]
 }

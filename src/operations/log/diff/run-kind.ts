@@ -28,10 +28,7 @@ export interface OneSidedRun {
    * gap there.
    */
   readonly kind: OneSidedKind
-  /**
-   * @description For a branch: the side has since received a snapshot, and its tree does not contain the branch.
-   * @optional
-   */
+  /** @description For a branch: the side has since received a snapshot, and its tree does not contain the branch. */
   readonly dead: boolean
   /** @description The other side's last zxid before the run. */
   readonly after: bigint | null

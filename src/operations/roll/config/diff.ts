@@ -25,7 +25,6 @@ export interface ConfigDiff {
   readonly lines: readonly DiffLine[]
   /**
    * @description The settings whose meaning changes. Order, comments and defaults that are written out do not count.
-   * @optional
    */
   readonly settings: readonly SettingChange[]
   /** @description The file is one of the launcher's, and its settings are JVM flags. */

@@ -40,10 +40,7 @@ export interface Remedy {
   readonly command: string
   readonly loses: string
   readonly why: string
-  /**
-   * @description True for a step that is needed in any case, before one of the other remedies is chosen.
-   * @optional
-   */
+  /** @description True for a step that is needed in any case, before one of the other remedies is chosen. */
   readonly prerequisite: boolean
 }
 

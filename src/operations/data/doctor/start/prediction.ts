@@ -27,10 +27,7 @@ export interface Prediction {
   readonly digest: bigint | null
   /** @description False if the server will log a mismatch; null if no digest was compared. */
   readonly digestMatches: boolean | null
-  /**
-   * @description Estimated heap usage of the tree; null if the server refuses to start.
-   * @optional
-   */
+  /** @description Estimated heap usage of the tree; null if the server refuses to start. */
   readonly treeHeapBytes: Count | null
 }
 
