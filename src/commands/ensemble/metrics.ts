@@ -53,8 +53,9 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
   async run(): Promise<EnsembleMetrics | MemberSettings> {
     const { argv, flags } = await this.parse(EnsembleMetricsCommand)
     const live = await this.target(flags, 'ports')
-    const asksOneServer = (flags.here && !flags.all) || flags.settings
-    const ids = flags.member ?? (asksOneServer && !flags.all ? await this.ownIds(live.target) : undefined)
+    const selectsMembers = flags.all || flags.member !== undefined
+    const asksOneServer = (flags.here && !selectsMembers) || flags.settings
+    const ids = asksOneServer && !selectsMembers ? await this.ownIds(live.target) : flags.member
     const options = { live, patterns: argv as string[], command: flags.settings ? 'conf' : flags.command, ids } as const
     const settings = flags.settings ? await this.showFiles(options) : undefined
     if (settings !== undefined) return settings

@@ -428,12 +428,15 @@ test('the shell says that its session has expired', async () => {
 
 test('metrics come from the AdminServer, or else from srvr', async () => {
   const named = `--ensemble ${server.status.name}`
-  const all = JSON.parse(await type(`zkops mntr --json ${named}`))
+  const all = JSON.parse(await type(`zkops metrics --json ${named}`))
   await expectValid('ensemble-metrics', all)
   expect(all.members).toMatchObject([
     { via: 'admin', metrics: { zk_server_state: 'standalone', zk_cnt_fsynctime: expect.any(Number) } },
   ])
-  const { members } = JSON.parse(await type(`zkops config get maxSessionTimeout --json ${named}`))
+  const settings = JSON.parse(await type(`zkops config get maxSessionTimeout --json ${named}`))
+  await expectValid('ensemble-metrics', settings)
+  expect(settings.files[0].values).toMatchObject([{ key: 'maxSessionTimeout', value: '6000' }])
+  const { members } = JSON.parse(await type(`zkops metrics maxSessionTimeout --command conf --json ${named}`))
   expect(members[0].response).toBe('max_session_timeout=6000\n')
   expect(await type(`zkops metrics 'znode*count' ${tls}`)).toMatch(
     /^METRIC.*\nzk_znode_count +\d+\n.*only the metrics of srvr/,
