@@ -33,7 +33,7 @@ const ALLOWED: readonly (readonly [file: string, imported: string])[] = [
 /** One tree of offending files, linted once with the project's own rules: file and import → the linter's sentence. */
 function lintAll(cases: readonly (readonly [file: string, imported: string])[]): Map<string, string> {
   const tree = mkdtempSync(join(tmpdir(), 'zkops-layers-'))
-  cpSync(join(ROOT, 'biome.json'), join(tree, 'biome.json'))
+  for (const path of ['biome.json', 'scripts/lint']) cpSync(join(ROOT, path), join(tree, path), { recursive: true })
   const names = cases.map(([file, imported], i) => {
     const name = join(dirname(file), `case${i}-${basename(file)}`)
     mkdirSync(dirname(join(tree, name)), { recursive: true })

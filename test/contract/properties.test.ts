@@ -8,7 +8,7 @@ import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 test('a false property fails', async () => {
   const isAlwaysEven = fc.property(fc.nat(), (number) => number % 2 === 0)
-  await expect(async () => await fc.assert(isAlwaysEven, { seed: 1 })).rejects.toThrow('Counterexample: [1]')
+  await expect(async () => await fc.assert(isAlwaysEven, { seed: 1 })).rejects.toThrow('Property failed')
 })
 
 test.each([

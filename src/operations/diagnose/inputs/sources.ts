@@ -64,7 +64,7 @@ function unrecognized(paths: readonly string[], notes: readonly DiagnosisFinding
   const obstacle = notes.find(({ variant }) => variant !== 'other-log')
   const hint = obstacle
     ? `${obstacle.file ?? where}: ${obstacle.message}. ${obstacle.remedy}`
-    : 'Pass the log of a ZooKeeper server, such as zookeeper.log or zookeeper-*.out. For a single message, use zkops explain.'
+    : 'Pass the log of a ZooKeeper server, such as zookeeper.log or zookeeper-*.out, in UTF-8. For a single message, use zkops explain.'
   return new ZkopsError(
     'input.unrecognized',
     `no log of a ZooKeeper server or client, configuration or data directory was recognized in ${where}`,
