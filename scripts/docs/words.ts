@@ -1,5 +1,4 @@
 /* The tables of docs/words.md, from the table that runs the words. */
-import { getOrInsert } from '../../src/support/group.ts'
 import { FLAGS, type Row, SYNONYMS, TOPIC_WORDS, WORDS } from '../../src/support/words/table.ts'
 import { table } from './reference.ts'
 
@@ -19,7 +18,7 @@ function meaningRows(rows: readonly Row[]): string[][] {
   for (const [spellings, meaning] of rows) {
     if (typeof meaning !== 'string' || meaning === '') continue
     const general = meaning.replace(/--command [a-z]{4} /, '--command WORD ')
-    getOrInsert(spellingsByMeaning, general, () => []).push(spellings)
+    spellingsByMeaning.getOrInsertComputed(general, () => []).push(spellings)
   }
   return [...spellingsByMeaning].map(([meaning, spellings]) => [codeList(spellings.join(', ')), code(meaning)])
 }

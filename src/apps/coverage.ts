@@ -1,5 +1,4 @@
 /* Reports unchecked content. Each view lists the znodes that it covers, and any other is reported as not checked. */
-import { groupBy } from '../support/group.ts'
 import type { Application } from './application.ts'
 import { hasPrefix, type TreeNode } from './node.ts'
 import { abbreviateList, type Report } from './report.ts'
@@ -68,7 +67,7 @@ export function reportUncovered(applications: readonly Application[], report: Re
     const znodes = application.uncovered?.() ?? []
     return znodes.length === 0 ? [] : [{ application, znodes }]
   })
-  for (const [type, group] of groupBy(gaps, ({ application }) => application.type)) {
+  for (const [type, group] of Map.groupBy(gaps, ({ application }) => application.type)) {
     const { path } = group[0]!.application
     const znodes = [...new Set(group.flatMap((uncovered) => uncovered.znodes))].sort()
     const othersText = group.length === 1 ? '' : ` and ${group.length - 1} more`

@@ -1,7 +1,6 @@
 /* Finds the elections of Hadoop's ActiveStandbyElector, and attributes each to HDFS or YARN. */
 
 import { decodeActiveNodeInfo, decodeActiveRmInfo } from '../formats/payload/hadoop.ts'
-import { groupBy } from '../support/group.ts'
 import { baseName, parentPath } from '../support/znode-path.ts'
 import { distinctNodes, type TreeNode } from './node.ts'
 import type { Report } from './report.ts'
@@ -29,7 +28,7 @@ export async function findElectors(survey: Survey, owner: Owner, report: Report)
   const markedDirectories = distinctNodes([...survey.parentsOf(LOCK), ...survey.parentsOf(BREADCRUMB)])
   const electors = await Promise.all(markedDirectories.map((directory) => identifyOwner(directory, survey)))
   const directories: TreeNode[] = []
-  for (const siblings of groupBy(electors, ({ directory }) => parentPath(directory.path)).values()) {
+  for (const siblings of Map.groupBy(electors, ({ directory }) => parentPath(directory.path)).values()) {
     // An election with unrecognized values is attributed to the same product as its siblings.
     const siblingOwner = siblings.find((elector) => elector.owner !== undefined)?.owner
     for (const elector of siblings) {

@@ -7,7 +7,7 @@ import {
   decodePeerState,
   type ServerName,
 } from '../formats/payload/hbase.ts'
-import { groupBy } from '../support/group.ts'
+import { groupDefinedBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import type { Count, Int } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
@@ -148,7 +148,7 @@ function parseServerNames(directory: TreeNode | undefined, { report }: Context):
 /** A queue that was claimed from a dead server is named `peer-server1-server2`, so its first part is the peer. */
 function readPeers(replication: TreeNode | undefined, context: Context): Promise<ReplicationPeer[]> {
   const queues = [...(replication?.child('rs')?.children() ?? [])].flatMap((server) => [...server.children()])
-  const queuesByPeer = groupBy(queues, ({ name }) => name.split('-', 1)[0])
+  const queuesByPeer = groupDefinedBy(queues, ({ name }) => name.split('-', 1)[0])
   const readPeer = async (peer: TreeNode): Promise<ReplicationPeer> => {
     const peerState = await readParsed(context, peer.below('peer-state'), PEER_STATE)
     const peerQueues = queuesByPeer.get(peer.name) ?? []
@@ -178,7 +178,7 @@ function checkMeta({ path, meta }: HbaseCluster, isUnregistered: ServerTest, { r
 }
 
 function checkDuplicateServers({ path, regionServers }: HbaseCluster, { report }: Context): void {
-  for (const [address, { length: registrationCount }] of groupBy(regionServers, hostPort)) {
+  for (const [address, { length: registrationCount }] of Map.groupBy(regionServers, hostPort)) {
     if (registrationCount > 1) {
       report.add('hbase.duplicate-server', 'warning', `${address} is registered ${registrationCount} times`, { path })
     }

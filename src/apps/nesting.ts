@@ -3,7 +3,6 @@
  * recipe (a lock, election or queue) that has an owner is mentioned in a note instead of being listed.
  */
 
-import { groupBy } from '../support/group.ts'
 import { plural } from '../support/plural.ts'
 import { parentPath } from '../support/znode-path.ts'
 import type { Application } from './application.ts'
@@ -37,7 +36,7 @@ export function reportNotListed(
     const owner = findOwner(path)
     return owner === undefined ? [] : [{ path, owner }]
   })
-  for (const [type, group] of groupBy(hiddenRecipes, ({ owner }) => owner.type)) {
+  for (const [type, group] of Map.groupBy(hiddenRecipes, ({ owner }) => owner.type)) {
     const { path, owner } = group[0]!
     const otherOwnerCount = new Set(group.map((recipe) => recipe.owner)).size - 1
     const ownerText = `${type} at ${owner.path}${otherOwnerCount === 0 ? '' : ` and ${otherOwnerCount} more`}`

@@ -1,7 +1,7 @@
 /* Navigation in a loaded subtree of znodes, and helpers for matching and sorting their names. */
 
 import { nodeKind } from '../formats/snapshot/node.ts'
-import { distinctBy, getOrInsert } from '../support/group.ts'
+import { distinctBy } from '../support/group.ts'
 import { childPath } from '../support/znode-path.ts'
 import { levelsOf, type TreeShape, type Znode } from '../znodes/source.ts'
 
@@ -130,7 +130,7 @@ export class TreeNode {
     const { indexes } = this.subtree
     const buildIndex = (): Map<string, number> =>
       new Map([...this.children()].map((child) => [child.name, child.number]))
-    const index = getOrInsert(indexes, this.number, buildIndex)
+    const index = indexes.getOrInsertComputed(this.number, buildIndex)
     const number = index.get(name)
     return number === undefined ? undefined : new TreeNode(this.subtree, number)
   }

@@ -2,7 +2,6 @@
 
 import { CLIENT_FINDINGS } from '../ensemble/clients/findings.ts'
 import { type Finding, findingFactory } from '../support/finding.ts'
-import { groupBy } from '../support/group.ts'
 import { plural } from '../support/plural.ts'
 import { ZNODE_FINDINGS } from '../znodes/live/findings.ts'
 import { CLICKHOUSE_FINDINGS } from './clickhouse/findings.ts'
@@ -69,7 +68,7 @@ export class Report {
   }
 
   findings(): readonly Finding[] {
-    const gaps = groupBy([...this.#gaps.values()].sort(byPath), ({ code }) => code)
+    const gaps = Map.groupBy([...this.#gaps.values()].sort(byPath), ({ code }) => code)
     return [...this.#findings.toSorted(byPath), ...[...gaps.values()].flatMap(capped)]
   }
 

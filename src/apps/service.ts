@@ -1,6 +1,6 @@
 /* A service and its instances, and the checks that apply in every kind of registry. */
 
-import { groupBy } from '../support/group.ts'
+import { groupDefinedBy } from '../support/group.ts'
 import { hostText } from '../support/host-port.ts'
 import type { Count } from '../support/json-types.ts'
 import { type Age, ageOf, type Context } from './application.ts'
@@ -40,7 +40,7 @@ export function checkService(
     return address === null || (port ?? sslPort) === null ? undefined : hostText(address, port ?? sslPort)
   }
 
-  for (const [address, duplicates] of groupBy(instances, endpoint)) {
+  for (const [address, duplicates] of groupDefinedBy(instances, endpoint)) {
     if (duplicates.length === 1) continue
     const message = `${duplicates.length} instances of service ${name} are registered as ${address}`
     report.add('services.duplicate-address', 'warning', message, {

@@ -9,7 +9,6 @@
 import { epochOf } from '../formats/zxid.ts'
 import { maxOf } from '../support/bigint.ts'
 import { isCode, type ZkopsError } from '../support/errors.ts'
-import { getOrInsert } from '../support/group.ts'
 import { limitHeapGrowth } from '../support/heap-growth.ts'
 import { mapConcurrent } from '../support/pool.ts'
 import { type Facts, mergeFacts, mergeStates } from './facts.ts'
@@ -159,7 +158,7 @@ export class Catalog {
    */
   content(timeline: number, except?: string): TimelineContent {
     if (except !== undefined) return this.#collect(timeline, this.manifests.get(except))
-    return getOrInsert(this.#contents, timeline, () => this.#collect(timeline))
+    return this.#contents.getOrInsertComputed(timeline, () => this.#collect(timeline))
   }
 
   /** All live data objects. */
@@ -186,7 +185,7 @@ export class Catalog {
 
   /** The branches of a timeline, with the current one last. Most timelines have only one. */
   branches(timeline: number): readonly Branch[] {
-    return getOrInsert(this.#branches, timeline, () => {
+    return this.#branches.getOrInsertComputed(timeline, () => {
       const rollbackTimes = this.rollbacks()
         .filter((rollback) => rollback.timeline === timeline)
         .map(({ timeMs }) => timeMs)

@@ -1,6 +1,5 @@
 /* Sorts and deduplicates timeline entries without per-entry allocations, because there can be a million. */
 
-import { getOrInsert } from '../support/group.ts'
 import { type LogEntry, lastZxidOf, type SnapshotEntry } from './format.ts'
 
 /** Returns the indexes below `count`, sorted by zxid. The sort is stable. */
@@ -38,7 +37,7 @@ const cachedOrders = new WeakMap<readonly LogEntry[], Uint32Array>()
 
 /** The indexes of the logs in the order of their first zxids. */
 export function logOrder(logs: readonly LogEntry[]): Uint32Array {
-  return getOrInsert(cachedOrders, logs, () => orderByZxid(logs.length, (index) => logs[index]!.first.zxid))
+  return cachedOrders.getOrInsertComputed(logs, () => orderByZxid(logs.length, (index) => logs[index]!.first.zxid))
 }
 
 /**

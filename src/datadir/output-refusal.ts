@@ -6,7 +6,7 @@ import { isReadOnly } from '../io/mounts.ts'
 import { type Refusal, refusal } from '../support/change.ts'
 import { attempt, systemErrorCode, writeFailure } from '../support/errors.ts'
 import { fileSystemOf } from '../support/free-space.ts'
-import { groupBy } from '../support/group.ts'
+import { groupDefinedBy } from '../support/group.ts'
 import { controlForWrite, isRoot } from '../support/owner/control.ts'
 import { reservedBytesFor } from './access/space.ts'
 
@@ -55,7 +55,7 @@ export function judgeOutput(
     const why = `cannot write to ${unwritableFile.directory}: ${writeFailure(unwritableFile.error!)}. ${remedy}${alternative}`
     return refusal('output', why)
   }
-  for (const sameDevice of groupBy(files, ({ space }) => space?.device).values()) {
+  for (const sameDevice of groupDefinedBy(files, ({ space }) => space?.device).values()) {
     const { directory, space } = sameDevice[0]!
     if (space === undefined) continue
     const { blockBytes, freeBytes } = space

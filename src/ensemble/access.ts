@@ -18,7 +18,6 @@ import type { SaslMechanism } from '../net/client/types.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
 import type { Routes } from '../net/transport.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { getOrInsert } from '../support/group.ts'
 import { passwordOf } from './inventory/password.ts'
 import type { Target } from './inventory/target.ts'
 import { routesOf } from './routes.ts'
@@ -56,7 +55,7 @@ export async function tlsMaterial(files: TlsFiles | null): Promise<TlsMaterial |
 const mechanisms = new WeakMap<TargetSasl, Promise<SaslMechanism>>()
 
 function sharedMechanism(sasl: TargetSasl, timeoutMs: number): Promise<SaslMechanism> {
-  return getOrInsert(mechanisms, sasl, async () => {
+  return mechanisms.getOrInsertComputed(sasl, async () => {
     const { saslMechanism } = await import('./sasl-login.ts')
     return saslMechanism(sasl, timeoutMs)
   })
@@ -76,7 +75,7 @@ async function adminAccess(admin: TargetAdmin): Promise<AdminAccess> {
   const tls = await tlsMaterial(admin.tls)
   if (auth === null) return { tls, auth }
   if (isImplicitScheme(auth.scheme)) return { tls, auth: { scheme: auth.scheme, credentials: null } }
-  const password = getOrInsert(adminPasswords, admin, () => passwordOf(auth, noAdminPassword))
+  const password = adminPasswords.getOrInsertComputed(admin, () => passwordOf(auth, noAdminPassword))
   return { tls, auth: { scheme: auth.scheme, credentials: `${auth.user}:${await password}` } }
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { type Membership, membershipOf } from '../net/observe/membership.ts'
-import { groupBy } from '../support/group.ts'
+import { groupDefinedBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import type { Target } from './inventory/target.ts'
 import type { Overview } from './overview.ts'
@@ -28,7 +28,7 @@ function serverLines(servers: Target['servers']): readonly string[] {
 }
 
 function groupLines(servers: Target['servers']): readonly string[] {
-  const groups = groupBy(servers, ({ group }) => (group === null ? undefined : String(group)))
+  const groups = groupDefinedBy(servers, ({ group }) => (group === null ? undefined : String(group)))
   return [...groups].map(([group, groupServers]) => `group.${group}=${groupServers.map(({ id }) => id).join(':')}`)
 }
 

@@ -5,7 +5,6 @@ import { addressesOf } from '../net/lookup.ts'
 import type { RelayPool } from '../net/relay/pool.ts'
 import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Route, Routes } from '../net/transport.ts'
-import { getOrInsert } from '../support/group.ts'
 import { type HostPort, unbracketed } from '../support/host-port.ts'
 import { warn } from '../support/warn.ts'
 import { listedServer, type RoutedServer, type RoutedTarget, unlistedServer } from './routed-server.ts'
@@ -28,7 +27,7 @@ const routesCache = new WeakMap<RoutedTarget['servers'], Routes>()
 export function routesOf(target: RoutedTarget): Routes | null {
   const { servers, executor } = target
   if (executor === undefined && servers.every(({ exec }) => exec === null)) return null
-  return getOrInsert(routesCache, servers, () => createRoutes(target))
+  return routesCache.getOrInsertComputed(servers, () => createRoutes(target))
 }
 
 const mayRelay = ({ exec, via }: RoutedServer): boolean => exec !== null && via !== 'direct'
@@ -97,7 +96,7 @@ async function relayIfNeeded(
   if (!needsRelay) return null
 
   const { RelayPool } = await import('../net/relay/pool.ts')
-  const pool = getOrInsert(pools, poolKey, () => new RelayPool(server, host, execTimeoutMs(target.timeoutMs)))
+  const pool = pools.getOrInsertComputed(poolKey, () => new RelayPool(server, host, execTimeoutMs(target.timeoutMs)))
   return routeOver(pool, port, { isFallback: !isRequested, warns: target.executor === undefined })
 }
 

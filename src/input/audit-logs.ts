@@ -14,7 +14,6 @@ import { NEEDS_HOSTS, NEEDS_ROOT } from '../support/advice.ts'
 import { rethrowIfFatal, ZkopsError } from '../support/errors.ts'
 import { registerTemporaryName } from '../support/extracted-archives.ts'
 import { isAccessible } from '../support/file-status.ts'
-import { groupBy } from '../support/group.ts'
 import { noProgress, type TaskContext } from '../support/progress.ts'
 import { onShutdown } from '../support/shutdown.ts'
 import { asUnreachable, unreadable } from './member/remote-files.ts'
@@ -58,7 +57,7 @@ export async function findAuditLogs(
 }
 
 function gapTexts(failures: readonly ZkopsError[]): readonly string[] {
-  return [...groupBy(failures, ({ hint = '' }) => hint)].map(([hint, errors]) =>
+  return [...Map.groupBy(failures, ({ hint = '' }) => hint)].map(([hint, errors]) =>
     `some audit logs were not read: ${errors.map(({ message }) => message).join('; ')}. ${hint}`.trim(),
   )
 }

@@ -6,7 +6,6 @@
 import type { LookupAddress } from 'node:dns'
 import { lookup } from 'node:dns/promises'
 import type { LookupFunction } from 'node:net'
-import { getOrInsert } from '../support/group.ts'
 
 /** The original value. Child processes, including servers, must not inherit the override below. */
 export const RES_OPTIONS: string | undefined = process.env.RES_OPTIONS
@@ -38,7 +37,7 @@ const lookups = new Map<string, Promise<readonly LookupAddress[]>>()
 
 /** Returns the addresses in the resolver's order, and throws its errors. */
 export function addressesOf(host: string): Promise<readonly LookupAddress[]> {
-  return getOrInsert(lookups, host, () => startLookup(host))
+  return lookups.getOrInsertComputed(host, () => startLookup(host))
 }
 
 /** A slow result is cached briefly, because one check opens several connections to each member. */

@@ -1,6 +1,5 @@
 import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
-import { getOrInsert } from '../support/group.ts'
 import type { TlsMaterial } from './exchange.ts'
 import { trustedCas } from './trusted-cas.ts'
 
@@ -24,5 +23,5 @@ const contexts = new Map<string, SecureContext>()
 
 export function systemContext(options: SecureContextOptions = {}): SecureContext {
   const key = JSON.stringify(options)
-  return getOrInsert(contexts, key, () => createSecureContext({ ...options, ca: trustedCas() }))
+  return contexts.getOrInsertComputed(key, () => createSecureContext({ ...options, ca: trustedCas() }))
 }

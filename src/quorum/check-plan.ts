@@ -9,7 +9,6 @@
  * `Members` is a bit set over `universe`, the ids of all members in the plan, so `a & ~b` means "a without b".
  */
 
-import { getOrInsert } from '../support/group.ts'
 import {
   idsOf,
   type Members,
@@ -100,7 +99,7 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const universe = universeOf([from, ...steps.flatMap((step) => ('to' in step ? [step.to] : []))])
   const systems = new Map<Membership, QuorumSystem>()
   const systemOf = (membership: Membership): QuorumSystem =>
-    getOrInsert(systems, membership, () => quorumSystem(membership, universe))
+    systems.getOrInsertComputed(membership, () => quorumSystem(membership, universe))
   const initialState = buildInitialState(plan, universe)
   const defaultFailures = (): number => (countToleratedFailures(initialState, systemOf) > 0 ? 1 : 0)
   const failures = plan.failures ?? defaultFailures()

@@ -5,7 +5,6 @@ import { delimiter, join } from 'node:path'
 import { minimumJava } from '../config/release.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { isAccessible } from '../support/file-status.ts'
-import { getOrInsert } from '../support/group.ts'
 import { javaMajor } from '../support/java-version.ts'
 
 /** A program on the PATH, or undefined. */
@@ -33,7 +32,9 @@ const JAVA_MAJORS = new Map<string, Promise<number | undefined>>()
 /** The major version of the Java that `findJava` returns; undefined if it does not report one. */
 export function installedJavaMajor(): Promise<number | undefined> {
   const java = findJava()
-  return getOrInsert(JAVA_MAJORS, java, () => runProgram(java, ['-version']).then(({ output }) => javaMajor(output)))
+  return JAVA_MAJORS.getOrInsertComputed(java, () =>
+    runProgram(java, ['-version']).then(({ output }) => javaMajor(output)),
+  )
 }
 
 /** Throws `environment.java` if the installed Java is too old for a ZooKeeper release. */

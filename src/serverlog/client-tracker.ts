@@ -1,6 +1,5 @@
 /* Turns the records of a client library into events, each with the address that the client dialed. */
 
-import { getOrInsert } from '../support/group.ts'
 import { addressText } from './address.ts'
 import type { EventStore, Series } from './event-store.ts'
 import { newEvent, Run, type Stream } from './events.ts'
@@ -55,9 +54,9 @@ export class ClientTracker {
 
   /** The addresses beyond the limit share one series. */
   private seriesOf(fault: ClientFault | undefined): Series {
-    const byAddress = getOrInsert(this.series, fault, () => new Map())
+    const byAddress = this.series.getOrInsertComputed(fault, () => new Map())
     const hasOwnSeries = byAddress.size < MAX_ADDRESSES || byAddress.has(this.dialedAddress)
-    return getOrInsert(byAddress, hasOwnSeries ? this.dialedAddress : undefined, () => this.store.newSeries())
+    return byAddress.getOrInsertComputed(hasOwnSeries ? this.dialedAddress : undefined, () => this.store.newSeries())
   }
 }
 

@@ -3,7 +3,6 @@
  * a failed start, an exit, or a symptom in a running server. Repeated records of a fault are merged into one event.
  */
 
-import { getOrInsert } from '../support/group.ts'
 import type { Advice } from './advice/advice.ts'
 import type { EventStore, Series } from './event-store.ts'
 import { type LogEvent, newEvent, type Run } from './events.ts'
@@ -124,11 +123,11 @@ export class Faults {
   }
 
   private seriesOf({ id, inheritedId }: Run, key: SeriesKey): Series {
-    const memberSeries = getOrInsert(this.series, id ?? inheritedId, () => new Map())
+    const memberSeries = this.series.getOrInsertComputed(id ?? inheritedId, () => new Map())
     const isPeerKey = typeof key === 'string' && key !== STATE_SERIES
     const overflows = isPeerKey && memberSeries.size >= MAX_SERIES_PER_MEMBER && !memberSeries.has(key)
     const seriesKey = overflows ? OVERFLOW_SERIES : key
-    return getOrInsert(memberSeries, seriesKey, () => this.store.newSeries())
+    return memberSeries.getOrInsertComputed(seriesKey, () => this.store.newSeries())
   }
 }
 

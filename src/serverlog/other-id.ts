@@ -1,5 +1,4 @@
 /* Recognizes a server that was started with the myid of another member, and attributes its run to the right member. */
-import { groupBy } from '../support/group.ts'
 import type { LogEvent, Run } from './events.ts'
 
 const IP_ADDRESS_OR_FIRST_LABEL = /^(?:[\d.]+(?![\w-])|[\w-]+)/
@@ -20,7 +19,7 @@ interface WrongIdEvidence {
 export function correctIds(events: readonly LogEvent[]): readonly LogEvent[] {
   const callsToSelf = new Set<LogEvent>()
   const eventsWithHost = events.filter(({ run }) => run.hostName !== undefined)
-  for (const [run, runEvents] of groupBy(eventsWithHost, (event) => event.run)) {
+  for (const [run, runEvents] of Map.groupBy(eventsWithHost, (event) => event.run)) {
     const evidence = findWrongId(run, runEvents)
     if (evidence === undefined) continue
 

@@ -7,7 +7,7 @@
  */
 
 import { basename, dirname } from 'node:path'
-import { getOrInsert, groupBy } from '../support/group.ts'
+import { groupDefinedBy } from '../support/group.ts'
 import type { LogEvent, Stream } from './events.ts'
 import { CLIENT_NAME, numberedName } from './member-names.ts'
 import type { Member } from './members.ts'
@@ -62,7 +62,7 @@ export class Roster {
         ? `client ${this.families.get(stream)}`
         : `server ${owner} ${this.duplicateIndex(stream, owner, event)}`
     const hasDuplicateId = owner !== undefined && this.duplicateIds.has(owner)
-    const member = getOrInsert(this.members, key, () => newMember(stream, owner, hasDuplicateId, event?.line))
+    const member = this.members.getOrInsertComputed(key, () => newMember(stream, owner, hasDuplicateId, event?.line))
     if (!member.files.includes(stream.file)) member.files.push(stream.file)
     return member
   }
@@ -84,8 +84,8 @@ export class Roster {
   }
 
   private findDuplicateIds(events: readonly LogEvent[]): void {
-    for (const [owner, ownEvents] of groupBy(events, (event) => this.ownerOf(event))) {
-      const servers = serversOf(groupBy(ownEvents, ({ run }) => this.logKeyOf(run.stream, run.segment)))
+    for (const [owner, ownEvents] of groupDefinedBy(events, (event) => this.ownerOf(event))) {
+      const servers = serversOf(Map.groupBy(ownEvents, ({ run }) => this.logKeyOf(run.stream, run.segment)))
       if (servers.length > 1) this.duplicateIds.set(owner, servers)
     }
   }
@@ -118,7 +118,7 @@ function isBareTrace({ hasMatch, isClient, isStamped, tag }: Stream): boolean {
 /** Maps each stream to the default owner of its lines without an id: a server id, or else the log family. */
 function ownersOf(streams: readonly Stream[], isNamed: (file: string) => boolean): Map<Stream, Owner> {
   const owners = new Map<Stream, Owner>()
-  for (const [family, familyStreams] of groupBy(streams, familyOf)) {
+  for (const [family, familyStreams] of Map.groupBy(streams, familyOf)) {
     const ids = new Set(familyStreams.flatMap(idsOf))
     const isServer = familyStreams.some((stream) => stream.isServer)
     const familyOwner = ids.size === 1 ? [...ids][0]! : family

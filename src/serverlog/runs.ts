@@ -6,7 +6,6 @@
  * A stream can also contain the logs of several members, concatenated or merged by time.
  */
 
-import { getOrInsert } from '../support/group.ts'
 import { CLOSING_BRACKET, NINE, ZERO } from './ascii.ts'
 import { type Facts, Run, type Stream } from './events.ts'
 import type { Match } from './evidence.ts'
@@ -147,7 +146,7 @@ export class Runs {
   }
 
   factsOf({ id, inheritedId }: Run): Facts {
-    return getOrInsert(this.stream.facts, id ?? inheritedId, () => ({ lastTime: Number.NaN, votes: new Map() }))
+    return this.stream.facts.getOrInsertComputed(id ?? inheritedId, () => ({ lastTime: Number.NaN, votes: new Map() }))
   }
 
   /** A run with a wrong myid is attributed to the member that wrote the rest of this log. */

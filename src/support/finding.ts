@@ -1,4 +1,3 @@
-import { groupBy } from './group.ts'
 import type { Count } from './json-types.ts'
 
 /**
@@ -101,7 +100,7 @@ export const findingIdentity = ({ code, level, key, message, remedy }: Finding):
 
 /** Groups the findings that occur once in every member's file. Every other finding forms its own group. */
 export function groupCommonFindings(findings: readonly Finding[], members: number): readonly (readonly Finding[])[] {
-  return [...groupBy(findings, findingIdentity).values()].flatMap((group) => {
+  return [...Map.groupBy(findings, findingIdentity).values()].flatMap((group) => {
     const isCommon = group.length === members && new Set(group.map(({ file }) => file)).size === members
     return isCommon ? [group] : group.map((finding) => [finding])
   })

@@ -1,6 +1,5 @@
 /* Reports the ON CLUSTER tasks that a host has finished with an error code. */
 
-import { groupBy } from '../../support/group.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context } from '../application.ts'
@@ -25,7 +24,7 @@ export async function noteFailures(queue: TreeNode, tasks: readonly TreeNode[], 
     results[index]!.code = errorCodeIn(bytesOf(value))
   })
   const failures = results.filter(({ code }) => code !== 0)
-  for (const [id, hostFailures] of groupBy(failures, ({ node }) => node.name)) {
+  for (const [id, hostFailures] of Map.groupBy(failures, ({ node }) => node.name)) {
     const { task, code } = hostFailures.at(-1)!
     const host = hostPort(parseHostId(id))
     const earlierTasksText =

@@ -1,6 +1,5 @@
 /* The queue of ON CLUSTER statements. Each host works through it in order, and records its result under `finished`. */
 
-import { groupBy } from '../../support/group.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type Age, ageOf, type Context } from '../application.ts'
@@ -39,7 +38,7 @@ export async function readDdlQueue(
   const [tasks] = await Promise.all([readUnfinished(nodes, context), noteFailures(queue, nodes, context)])
   const waits = tasks.flatMap((task) => task.pending.map((id) => ({ id, task })))
   const isDown = downHostTest(queue, tables, context)
-  const hostChecks = [...groupBy(waits, ({ id }) => id)].map(([id, hostWaits]) =>
+  const hostChecks = [...Map.groupBy(waits, ({ id }) => id)].map(([id, hostWaits]) =>
     checkHost({ queue, nodes, id, tasks: hostWaits.map(({ task }) => task), isDown }, context),
   )
   return {

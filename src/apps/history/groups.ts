@@ -4,7 +4,6 @@
  * role.
  */
 
-import { getOrInsert } from '../../support/group.ts'
 import type { Tenures } from './events.ts'
 import type { Occupant, TrackedNode, Tracker } from './tracker.ts'
 
@@ -35,7 +34,7 @@ export class TrackedGroups {
       tracker.observe?.(path)
       const key = tracker.groupOf(path, session !== null, data?.length ?? 0)
       if (key === undefined || tracker.accepts?.(node) === false) continue
-      const group = getOrInsert(groupsByKey, key, () => ({ tracker, key, nodes: new Map(), tenures: new Map() }))
+      const group = groupsByKey.getOrInsertComputed(key, () => ({ tracker, key, nodes: new Map(), tenures: new Map() }))
       retainedNode ??= { ...node, data: copyData(data) }
       group.nodes.set(path, retainedNode)
       this.#touchedGroups.add(group)
@@ -43,7 +42,7 @@ export class TrackedGroups {
     }
     if (joinedGroups.length === 0) return
     this.#groupsByPath.set(path, joinedGroups)
-    if (session !== null) getOrInsert(this.#pathsBySession, session, () => new Set<string>()).add(path)
+    if (session !== null) this.#pathsBySession.getOrInsertComputed(session, () => new Set<string>()).add(path)
   }
 
   untrackNode(path: string): void {

@@ -1,4 +1,3 @@
-import { getOrInsert } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
 import { compareText } from '../node.ts'
 import type { AppEvent } from './events.ts'
@@ -31,7 +30,7 @@ export class LockCounter {
   readonly #tallies = new Map<string, Tally>()
 
   add({ path, event, cause, holdMs, waitMs }: AppEvent): void {
-    const tally = getOrInsert(this.#tallies, path, emptyTally)
+    const tally = this.#tallies.getOrInsertComputed(path, emptyTally)
     if (event === 'gave-up') {
       tally.gaveUp++
       return

@@ -1,6 +1,5 @@
 /* Trackers for locks and elections. */
 import { printableText } from '../../formats/payload/text.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { baseName, childPath, parentPath } from '../../support/znode-path.ts'
 import { redactedData } from '../application.ts'
 import { KAZOO_LOCK_SUFFIX, parseContender } from '../recipes/names.ts'
@@ -15,7 +14,7 @@ interface TrackedEntry extends WaitQueueEntry {
 const cachedContenders = new WeakMap<TrackedNode, TrackedEntry>()
 
 function parseContenderCached(node: TrackedNode): TrackedEntry {
-  return getOrInsert(cachedContenders, node, () => {
+  return cachedContenders.getOrInsertComputed(node, () => {
     const { path, session, czxid } = node
     return { ...parseContender(baseName(path))!, node, session, czxid, who: parseParticipantId(node) }
   })

@@ -1,5 +1,4 @@
 /* SolrCloud clusters. Checks rely on the ephemeral znodes, because state.json goes stale without an overseer. */
-import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context, Module } from '../application.ts'
 import { type Coverage, covered, partsOfRoot } from '../coverage.ts'
@@ -107,7 +106,7 @@ function checkDownNodes(
     .flatMap(({ shards }) => shards ?? [])
     .flatMap(({ state, replicas }) => (state === 'active' ? replicas : []))
     .filter(({ node }) => liveNodes?.names.has(node) === false)
-  const replicasByNode = [...groupBy(offlineReplicas, ({ node }) => node)].sort(([a], [b]) => compareText(a, b))
+  const replicasByNode = [...Map.groupBy(offlineReplicas, ({ node }) => node)].sort(([a], [b]) => compareText(a, b))
   const downNodes = replicasByNode.map(([node]) => node)
   // `checkLiveNodes` has reported a cluster without any live node, so its nodes are not reported one by one.
   if (liveNodes?.names.size === 0) return downNodes

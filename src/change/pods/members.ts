@@ -2,7 +2,6 @@
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { findPodSet, type PodSet, type SetPod, setNameOf } from '../../net/platform/pod-set.ts'
-import { groupBy } from '../../support/group.ts'
 import type { ServerWork } from '../install/servers.ts'
 
 export interface PodWork extends Pick<ServerWork, 'target' | 'signal' | 'progress'> {
@@ -25,7 +24,7 @@ export async function memberSets(ids: readonly number[], { target, signal }: Pod
     return [{ server, container, key: container.command(setName).args.join(' ') }]
   })
   const sets: MemberSet[] = []
-  for (const group of groupBy(pods, ({ key }) => key).values()) {
+  for (const group of Map.groupBy(pods, ({ key }) => key).values()) {
     const selectedPod = group.find(({ server }) => ids.includes(server.id))
     if (selectedPod === undefined) continue
     const set = await findPodSet(selectedPod.container, signal)

@@ -4,7 +4,6 @@ import { nameList } from '../../ensemble/network/model.ts'
 import { type Comparison, unknown } from '../../ensemble/restart/compare.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { groupBy } from '../../support/group.ts'
 import { gapField } from '../../support/setup-gaps.ts'
 import type { RollMember } from './view.ts'
 
@@ -87,7 +86,7 @@ export function comparisonChecks(compared: ReadonlyMap<number, Comparisons | und
   return ASPECTS.flatMap(({ name, check, evidence }): readonly Check[] => {
     const results = [...compared].map(([id, comparisons]) => ({ id: String(id), result: comparisons?.[name] }))
     if (results.every(({ result }) => result === undefined)) return []
-    const groups = groupBy(results, ({ result = unknown('nothing to compare with') }) =>
+    const groups = Map.groupBy(results, ({ result = unknown('nothing to compare with') }) =>
       result.answer === 'yes' ? NO_DIFFERENCE : result.why,
     )
     const details = [...groups].map(([why, group]) => {

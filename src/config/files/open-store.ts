@@ -5,7 +5,6 @@ import { readCertificate } from '../../formats/keystore/certificate.ts'
 import type { StoredKey } from '../../formats/keystore/decrypt.ts'
 import { isJks, readJks } from '../../formats/keystore/jks.ts'
 import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { issuerChain } from '../security/issuers.ts'
 import { keyFailure, type StoreFailure } from './key-failure.ts'
 import { certificateBlocks, pemBlocks } from './pem-blocks.ts'
@@ -104,7 +103,7 @@ export function storeOf(kind: StoreKind, { chains, trusted, others, keyCount }: 
   const byFingerprint = new Map<string, X509Certificate>()
   const read = (encoded: Uint8Array): X509Certificate => {
     const certificate = readCertificate(encoded)
-    return getOrInsert(byFingerprint, certificate.fingerprint256, () => certificate)
+    return byFingerprint.getOrInsertComputed(certificate.fingerprint256, () => certificate)
   }
   try {
     const allCertificates = [...chains.flat(), ...others].map(read)

@@ -4,7 +4,6 @@ import { constants, readFileSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { systemErrorCode } from '../../support/errors.ts'
 import { isAccessible, readStart } from '../../support/file-status.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, type SizeLimit, tooLarge } from '../../support/limits.ts'
 import type { Resolved } from '../java/inet.ts'
 import { type PropertiesFile, parseProperties } from '../java/properties.ts'
@@ -34,14 +33,14 @@ export function diskView({ flags, pathOverrides, preloadedFiles }: DiskViewOptio
     flags,
     unresolved,
     properties(path) {
-      return getOrInsert(files, path, () => {
+      return files.getOrInsertComputed(path, () => {
         const bytes = preloadedFiles?.get(path) ?? readBytes(pathOverrides?.get(path) ?? path)
         return isProblem(bytes) ? bytes : parseProperties(bytes)
       })
     },
     myid(dataDir) {
       const path = `${dataDir}/myid`
-      return getOrInsert(ids, path, () => readFirstLine(pathOverrides?.get(path) ?? path))
+      return ids.getOrInsertComputed(path, () => readFirstLine(pathOverrides?.get(path) ?? path))
     },
     lookup(host) {
       const resolution = names.get(host)

@@ -1,6 +1,5 @@
 /* Finds the members that differ from the others, with the comparison of `config diff`. */
 
-import { groupBy } from '../../support/group.ts'
 import { exactSizeText } from '../../support/size.ts'
 import { comparedKeys, comparedValue } from '../compare.ts'
 import { isPublicSetting } from '../disclosure.ts'
@@ -19,13 +18,15 @@ export function outliers<T>(
   members: readonly T[],
   groupKey: (member: T) => string,
 ): readonly [outlier: T, majorityMember: T][] {
-  const [largestGroup, ...otherGroups] = [...groupBy(members, groupKey).values()].sort((a, b) => b.length - a.length)
+  const [largestGroup, ...otherGroups] = [...Map.groupBy(members, groupKey).values()].sort(
+    (a, b) => b.length - a.length,
+  )
   return otherGroups.flat().map((member) => [member, largestGroup![0]!])
 }
 
 /** Observers are sized and tuned for their own load, so most keys are compared only within a role. */
 export function allMismatches({ members, release }: LintContext): readonly Issue[] {
-  const membersByRole = [...groupBy(members, (member) => roleOf(member, release)).values()]
+  const membersByRole = [...Map.groupBy(members, (member) => roleOf(member, release)).values()]
   return comparedKeys(members).flatMap((key) => {
     if (key === '-Xmx') return membersByRole.flatMap(heapMismatches)
     const hasOwnRule = CRITICAL_KEYS.includes(key)

@@ -1,6 +1,6 @@
 /* Finds myid files that are missing, invalid or copied from another member. */
 
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { type Member, memberId } from '../member.ts'
 import type { Issue } from './rule.ts'
 
@@ -24,7 +24,7 @@ export function* invalidMyidIssues(member: Member): Generator<Issue> {
 }
 
 export function* duplicateMyidIssues(members: readonly Member[]): Generator<Issue> {
-  for (const [id, [owner, ...duplicates]] of groupBy(members, (member) => memberId(member)?.toString())) {
+  for (const [id, [owner, ...duplicates]] of groupDefinedBy(members, (member) => memberId(member)?.toString())) {
     for (const member of duplicates) {
       yield myidIssue(member, `the id ${id} is already used by ${owner!.file}`, {
         id,

@@ -1,6 +1,6 @@
 /* Lint rules about the number and placement of voters. */
 
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { votersOf } from '../ensemble.ts'
 import type { Member } from '../member.ts'
@@ -19,7 +19,7 @@ const isMinority = (count: number, total: number): boolean => count < total / 2
 function* sharedHostIssues({ ensemble }: Member): Iterable<MemberIssue> {
   const voters = votersOf(ensemble)
   if (voters.length < 3 || ensemble.groups.size > 0) return
-  for (const [host, hostVoters] of groupBy(voters, ({ addresses }) => addresses[0]?.host.toLowerCase())) {
+  for (const [host, hostVoters] of groupDefinedBy(voters, ({ addresses }) => addresses[0]?.host.toLowerCase())) {
     // A loopback address marks a test ensemble, and a wildcard names no machine, so only other hosts count.
     if (hostKind(host) !== 'other' || isMinority(hostVoters.length, voters.length)) continue
     yield {
@@ -125,7 +125,7 @@ export const VOTER_RULES: readonly Rule[] = [
 
       if (facts.zones.size === 0) return
       const domainByVoter = domainsOf(member, facts)
-      const votersByDomain = groupBy(domainByVoter.keys(), (id) => domainByVoter.get(id))
+      const votersByDomain = groupDefinedBy(domainByVoter.keys(), (id) => domainByVoter.get(id))
       for (const [domain, domainVoters] of votersByDomain) {
         // This check needs three domains or more. config.two-domains reports voters that are in exactly two.
         if (votersByDomain.size <= 2 || isMinority(domainVoters.length, domainByVoter.size)) continue

@@ -4,7 +4,6 @@ import type { X509Certificate } from 'node:crypto'
 import { type CertificateDetails, readDetails } from '../../formats/keystore/extensions.ts'
 import { DAY_MS } from '../../support/duration.ts'
 import { attempt } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import type { IsoTime } from '../../support/json-types.ts'
 import { namesOf } from './certificate-names.ts'
 
@@ -50,7 +49,7 @@ const detailsCache = new WeakMap<X509Certificate, CertificateDetails | undefined
 
 /** Parses the extensions of a certificate, and caches the result. Returns undefined if one is malformed. */
 export function detailsOf(certificate: X509Certificate): CertificateDetails | undefined {
-  return getOrInsert(detailsCache, certificate, () => attempt(() => readDetails(certificate.raw)))
+  return detailsCache.getOrInsertComputed(certificate, () => attempt(() => readDetails(certificate.raw)))
 }
 
 const ANY_EXTENDED_USAGE_OID = '2.5.29.37.0'

@@ -1,6 +1,5 @@
 /* Lists the key stores and trust stores that a member's settings name. Pure. */
 
-import { groupBy } from '../../support/group.ts'
 import { type Member, type Setting, settingOf } from '../member.ts'
 import type { Release } from '../release.ts'
 import type { Side } from './certificate.ts'
@@ -41,7 +40,7 @@ function storesOf(
 ): readonly ConfiguredStore[] {
   const { prefix, role } = use
   const stores: ConfiguredStore[] = []
-  for (const [name, sides] of groupBy(use.sides, (side) => storeName(member, use, side, release))) {
+  for (const [name, sides] of Map.groupBy(use.sides, (side) => storeName(member, use, side, release))) {
     const location = settingOf(member, `${name}.location`)
     if (location?.value) stores.push({ name, prefix, role, sides, location })
   }

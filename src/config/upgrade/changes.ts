@@ -1,7 +1,6 @@
 /* What changes between two releases, in either direction (see docs/roll.md). An error blocks an upgrade. Pure. */
 
 import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import { isTrue } from '../java/values.ts'
 import { type Behavior, hasBehavior, LOSES_DATA } from '../patch-releases.ts'
 import { type Release, releaseRanges, releasesIn } from '../release.ts'
@@ -22,7 +21,7 @@ export function changesBetween(from: Release, to: Release, lookUp: LookUp = () =
   )
 
   // The messages still contain the placeholder `{to}`, so the same change in several releases forms one group.
-  return [...groupBy(targetFindings, ({ finding }) => finding.message).values()].map((occurrences) => {
+  return [...Map.groupBy(targetFindings, ({ finding }) => finding.message).values()].map((occurrences) => {
     const { finding } = occurrences[0]!
     const affectsAll = occurrences.length === targets.length
     const affectedReleases = affectsAll ? to.name : releaseRanges(occurrences.map(({ target }) => target))

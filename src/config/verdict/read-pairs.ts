@@ -4,7 +4,6 @@
  */
 
 import { attemptUnless } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { isProblem } from '../files/problem.ts'
 import { propertiesOrder } from '../java/hash-order.ts'
 import { lastEntries, type PropertiesFile } from '../java/properties.ts'
@@ -32,7 +31,7 @@ const PAIRS_CACHE = new WeakMap<PropertiesFile, Pairs>()
 
 /** Returns the entries in Java's iteration order. The result is cached, because it is the same for every release. */
 export function pairsInJavaOrder(file: PropertiesFile): Pairs {
-  return getOrInsert(PAIRS_CACHE, file, () => {
+  return PAIRS_CACHE.getOrInsertComputed(file, () => {
     const entries = lastEntries(file)
     return propertiesOrder(entries.keys()).map((key) => [key, entries.get(key)!.value] as const)
   })

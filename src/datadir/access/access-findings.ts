@@ -1,7 +1,6 @@
 /* Reports the obstacles to a start, and what was assumed about the server's user and mounts. Pure. */
 
 import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import type { Unknown } from '../resolve/fact.ts'
 import { RESOLVER_FINDINGS, unknownFinding } from '../resolve/findings.ts'
 import { dataFinding } from '../startup/findings.ts'
@@ -35,7 +34,7 @@ export function obstacleFindings(
   remedyOf: (group: readonly Obstacle[]) => string | undefined,
 ): readonly Finding[] {
   // A lack of space is reported for each path. All other obstacles are grouped by their code.
-  const groups = groupBy(obstacles, ({ code, path, space }) => (space === undefined ? code : path))
+  const groups = Map.groupBy(obstacles, ({ code, path, space }) => (space === undefined ? code : path))
   return [...groups.values()].map((group) => {
     const firstFailure = group.find(({ effect }) => effect !== 'risk')
     const { code, path: file, problem, space: evidence } = firstFailure ?? group[0]!

@@ -1,7 +1,6 @@
 /* The commands that give the server's user access to its files. Pure. */
 
 import { posix } from 'node:path'
-import { groupBy } from '../../support/group.ts'
 import type { StrayLink } from '../../support/owner/control.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { afterMountCheck, emptyDirectoryOf } from './empty-start.ts'
@@ -59,7 +58,7 @@ export function accessFixes(obstacles: readonly Obstacle[], user: ServerUser, ro
 
   // Fixes with the same command are joined into one command line with several paths.
   const prefix = user.commandPrefix === undefined ? [] : [user.commandPrefix]
-  return [...groupBy(fixes, ({ command }) => command)].map(([command, commandFixes]) => ({
+  return [...Map.groupBy(fixes, ({ command }) => command)].map(([command, commandFixes]) => ({
     command: [...prefix, command, ...new Set(commandFixes.map(({ path }) => quoted(path)))].join(' '),
     needsRoot: commandFixes[0]!.needsRoot && prefix.length === 0,
   }))

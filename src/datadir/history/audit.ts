@@ -15,7 +15,6 @@ import { OP } from '../../formats/txnlog/ops.ts'
 import { readLines } from '../../io/lines.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 
 /** The audit information for a change. */
@@ -93,14 +92,14 @@ class AuditIndex {
 
   private addToSession(record: AuditRecord): void {
     const { session, user, ip, timeMs } = record
-    const actors = getOrInsert(this.actorsBySession, session, () => [])
+    const actors = this.actorsBySession.getOrInsertComputed(session, () => [])
     if (actors.length >= MAX_ACTORS_PER_SESSION) return
     if (actors.every((actor) => isDifferentActor(actor, record))) actors.push({ user, ip, timeMs })
   }
 
   private addToOperation({ success, session, operation, znode, user, ip, timeMs }: AuditRecord): void {
     if (!success || znode === null || !this.isWatched(znode)) return
-    const actors = getOrInsert(this.actorsByOperation, operationKey(session, operation, znode), () => [])
+    const actors = this.actorsByOperation.getOrInsertComputed(operationKey(session, operation, znode), () => [])
     addToRun(actors, { user, ip, timeMs })
   }
 

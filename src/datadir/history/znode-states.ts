@@ -1,6 +1,5 @@
 /* Stores what the logs have shown about each live znode, with a limit on the memory for values. */
 import type { NodeKind } from '../../formats/snapshot/node.ts'
-import { getOrInsert } from '../../support/group.ts'
 import type { ZnodeState } from './znode-events.ts'
 
 /** The memory overhead of one array. */
@@ -52,7 +51,7 @@ export class ZnodeStates {
   put(path: string, node: KnownZnode): void {
     this.drop(path)
     this.nodes.set(path, { ...node, gapCount: this.gapCount })
-    if (node.owner !== undefined) getOrInsert(this.owned, node.owner, () => new Set()).add(path)
+    if (node.owner !== undefined) this.owned.getOrInsertComputed(node.owner, () => new Set()).add(path)
     if (node.data) {
       const size = node.data.length + OVERHEAD_BYTES
       this.cachedSizes.set(path, size)

@@ -9,7 +9,6 @@
  */
 
 import { join, resolve } from 'node:path'
-import { groupBy } from '../../support/group.ts'
 import { neighbours } from './neighbours.ts'
 import { hasDataName, hasLogName, logRank, stemOf } from './store-names.ts'
 import { hasDataDirFiles, isInUse, isRelevant, isSeparateDataDir, isSeparateLogDir } from './store-roles.ts'
@@ -68,7 +67,7 @@ function pairOriginByContent(origin: Store, stores: readonly Store[]): Pair | un
 
 /** Pairs the directories whose paths identify the same server. */
 function pairByName(stores: readonly Store[]): readonly Pair[] {
-  const groups = [...groupBy(stores, stemOf).values()]
+  const groups = [...Map.groupBy(stores, stemOf).values()]
   return groups.map(pairWithinGroup).filter((pair) => pair !== undefined)
 }
 

@@ -6,7 +6,6 @@
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { Text, Txn, TxnBody } from '../../formats/txnlog/types.ts'
-import { getOrInsert } from '../../support/group.ts'
 import type { Stat } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
 import type { Start } from './predict.ts'
@@ -139,7 +138,7 @@ export class WriteAudit {
 
   private addAbsentWrite(write: LostWrite): void {
     if (this.lastDeletionOf(write.path) > write.zxid) return
-    getOrInsert(this.absentWrites, write.path, () => []).push(write)
+    this.absentWrites.getOrInsertComputed(write.path, () => []).push(write)
   }
 
   private addDeletion(path: string, zxid: bigint): void {

@@ -1,6 +1,5 @@
 /* Groups connections by client address. */
 import type { Connection } from '../../net/observe/connections.ts'
-import { groupBy } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
 
 /** Members with more connections are not polled for their list, because its cost grows with their number. */
@@ -29,7 +28,7 @@ export function clientsOf(
 ): readonly TopClient[] {
   const previousSamples = new Map(before.map((sample) => [sample.member, sample]))
   const ratedConnections = now.flatMap((sample) => withRates(sample, previousSamples.get(sample.member)))
-  return [...groupBy(ratedConnections, ({ address }) => address)]
+  return [...Map.groupBy(ratedConnections, ({ address }) => address)]
     .map(([address, connections]) => summarize(address, connections))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
 }

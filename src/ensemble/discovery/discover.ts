@@ -12,7 +12,6 @@ import { baseOfConnect, type TargetBase } from '../../config/inventory/build-tar
 import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
 import { DEFAULT_TIMEOUT_MS, type LiveOptions } from '../../config/inventory/target.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { type HostAddress, hostAddressText } from '../../support/host-address.ts'
 import { commandSignal, onShutdown } from '../../support/shutdown.ts'
 import { changeAmbiguity } from './choose.ts'
@@ -36,7 +35,7 @@ async function clearCaches(): Promise<void> {
 
 function cached<T>(cache: Map<string, T>, address: HostAddress, { sudo }: Options, ask: () => T): T {
   onShutdown(clearCaches)
-  return getOrInsert(cache, `${hostAddressText(address)} ${sudo === true}`, ask)
+  return cache.getOrInsertComputed(`${hostAddressText(address)} ${sudo === true}`, ask)
 }
 
 function searchOf({ sudo = false, timeoutMs = DEFAULT_TIMEOUT_MS, isThorough = false, onChosen }: Options): Search {

@@ -10,7 +10,6 @@ import { serverContainers } from '../../net/platform/server-container.ts'
 import type { Output } from '../../net/remote/capture.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { hostAddressText, type PodAddress } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { askNamed, executorOf } from './ask.ts'
@@ -53,7 +52,7 @@ export async function resolvePodAddress(typed: PodAddress, search: Search): Prom
   const kubectl = entered(scoped, search).command
   const outputs = new Map<string, Promise<Output>>()
   const get = (kind: string, name: string): Promise<Output> =>
-    getOrInsert(outputs, `${kind}/${name}`, () => run(kubectl('get', kind, name, '-o', 'json')))
+    outputs.getOrInsertComputed(`${kind}/${name}`, () => run(kubectl('get', kind, name, '-o', 'json')))
   const statefulSet = async (name: string | undefined): Promise<StatefulSet | undefined> =>
     name === undefined ? undefined : objectIn(await get('statefulset', name))
 
@@ -81,7 +80,9 @@ export async function resolvePodAddress(typed: PodAddress, search: Search): Prom
   // Without a namespace in the address, earlier releases had none in `exec`.
   const unpinnedExec = kubectlExec(scope.namespace === defaultNamespace ? {} : { namespace: typed.namespace }, search)
   async function wayTo(pod: string): Promise<Way> {
-    const container = await getOrInsert(containers, groupOf(pod), () => findContainer(pod).catch(nullUnlessFatal))
+    const container = await containers.getOrInsertComputed(groupOf(pod), () =>
+      findContainer(pod).catch(nullUnlessFatal),
+    )
     return { ...wayOf({ ...address, pod, container: container ?? undefined }, search), unpinnedExec }
   }
   return { address, scope, wayTo, statefulSet }

@@ -22,7 +22,6 @@ import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, settingsOf } from '../../config/member.ts'
 import { flagsOfCommand, systemProperties } from '../../hosts/survey/flags.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
-import { groupBy } from '../../support/group.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { downUnitsIn, showsStoppedUnit } from './down-units.ts'
 import { cannotWriteData } from './lookalike.ts'
@@ -78,7 +77,7 @@ export const outsideContainers = ({ servers }: HostReport): readonly FoundServer
 
 /** Configurations with the same dataDir describe one server. The first is kept, because its copies are listed later. */
 export function distinctServers(servers: readonly FoundServer[]): readonly FoundServer[] {
-  const byData = groupBy(servers, ({ dataDir, realConfig }) => dataDir ?? realConfig)
+  const byData = Map.groupBy(servers, ({ dataDir, realConfig }) => dataDir ?? realConfig)
   return [...byData.values()].map(([first]) => first!)
 }
 

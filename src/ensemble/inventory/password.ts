@@ -9,7 +9,6 @@ import type { TargetAuth } from '../../config/inventory/target.ts'
 import { decodeText } from '../../support/decode-text.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { warn } from '../../support/warn.ts'
 
@@ -31,7 +30,7 @@ export async function passwordOf(
   }
   if (password.kind === 'entered') return password.read()
   if (password.kind === 'file')
-    return getOrInsert(filePasswords, password, () => passwordIn(password.file, password.memberFiles))
+    return filePasswords.getOrInsertComputed(password, () => passwordIn(password.file, password.memberFiles))
   const value = environment[password.variable]
   if (value !== undefined) return checkedPassword(value, password.variable)
   throw new ZkopsError('usage', `the environment variable ${password.variable} is not set`, {

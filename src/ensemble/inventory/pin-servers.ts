@@ -11,7 +11,6 @@ import { memberCommand } from '../../net/remote/command.ts'
 import { podCommandOf } from '../../net/remote/kubectl.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { commandSignal } from '../../support/shutdown.ts'
 
 /** The container that `exec` enters, or without one the pod that `restart` deletes. Throws `usage`. */
@@ -33,7 +32,7 @@ export async function pinServers(
     const container = attemptUnless(ZkopsError, () => containerOfServer(server))
     if (container === undefined || scopedTool(container) === undefined) return server
     const { program, args } = container.engineCommand()
-    const { scope } = await getOrInsert(queries, [program, ...args].join('\0'), () => readScope(container, run))
+    const { scope } = await queries.getOrInsertComputed([program, ...args].join('\0'), () => readScope(container, run))
     return pinServer(server, scope)
   }
 

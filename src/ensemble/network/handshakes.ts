@@ -3,7 +3,6 @@
  * prove nothing: they outlive their certificates, and each uses a certificate in only one of its two roles.
  */
 
-import { groupBy } from '../../support/group.ts'
 import { type Endpoint, restartedEndpoint, runningEndpoint, storesOf } from './handshake-endpoint.ts'
 import { handshakeProblems, type PairProblem } from './handshake-problems.ts'
 import { nameList } from './model.ts'
@@ -37,7 +36,7 @@ export function judgeHandshakes(
   now: number = Date.now(),
 ): HandshakeReport {
   const { problems, ...report } = judgePairs(evidence, restarted, now)
-  const groups = [...groupBy(problems, ({ member, why }) => `${member} ${why}`).values()]
+  const groups = [...Map.groupBy(problems, ({ member, why }) => `${member} ${why}`).values()]
   const faults = groups.map((group): HandshakeFault => {
     const { member, why, remedy } = group[0]!
     const peers = [...new Set(group.map(({ peer }) => peer))].sort((a, b) => a - b)

@@ -4,7 +4,6 @@
  */
 
 import { hostKind } from '../../config/topology.ts'
-import { groupBy } from '../../support/group.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { MemberResult } from './member-links.ts'
@@ -33,7 +32,7 @@ export function judgeLinks(
   const faults: PathFault[] = []
   const inconclusive = new Map<number, string>()
   // One working address is enough for a member that has several.
-  for (const links of groupBy(triedLinks, ({ from, to, port }) => `${from} ${to} ${port}`).values()) {
+  for (const links of Map.groupBy(triedLinks, ({ from, to, port }) => `${from} ${to} ${port}`).values()) {
     const link = links[0]!
     const index = members.findIndex(({ id }) => String(id) === link.to)
     const from = Number(link.from)

@@ -7,7 +7,6 @@
 import { normalizeHost } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import type { Socket } from '../../hosts/survey/socket-scripts.ts'
-import { groupBy } from '../../support/group.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { MemberProbe, PathFault, ProbedLink } from './model.ts'
 import { isWildcard, resolvedAddress } from './path-names.ts'
@@ -33,7 +32,7 @@ export async function misdirectedLinks(
   const seenSockets = new Map(probes.map((probe) => [probe, probe.sockets]))
   const faults: PathFault[] = []
   // Traces run one at a time, so that one connection is not taken for another.
-  for (const group of groupBy(doubts, ({ link, address }) => `${link.to} ${address}`).values()) {
+  for (const group of Map.groupBy(doubts, ({ link, address }) => `${link.to} ${address}`).values()) {
     const { from, to, link, address } = group[0]!
     const sockets = await traceConnection(
       from.member.executor!,

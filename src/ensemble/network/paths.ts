@@ -7,7 +7,6 @@ import { hostKind } from '../../config/topology.ts'
 import { isLocalHost } from '../../hosts/member-host.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { clock } from '../../support/clock.ts'
-import { groupBy } from '../../support/group.ts'
 import { LIMITS, reasonText } from '../../support/plan-phrases.ts'
 import { judgeLinks, masterFaults } from './judge-links.ts'
 import { type PathOptions, probeMember } from './member-links.ts'
@@ -64,7 +63,7 @@ async function probeOnce(members: readonly PathMember[], options: PathOptions): 
 
 /** One sentence for all members that have the same problem. */
 export function faultsText(faults: readonly PathFault[]): string {
-  return [...groupBy(faults, ({ problem }) => problem)]
+  return [...Map.groupBy(faults, ({ problem }) => problem)]
     .map(([problem, group]) => `${nameList(group.map(({ from }) => String(from)))} ${problem}`)
     .join('; ')
 }
@@ -74,7 +73,7 @@ export const misdirectedText = (faults: readonly PathFault[]): string =>
 
 /** `server 1 (reason), servers 2, 3 (reason)`. */
 export function uncheckedText(unchecked: Iterable<readonly [id: number, why: string]>): string {
-  return [...groupBy([...unchecked], ([, why]) => why)]
+  return [...Map.groupBy([...unchecked], ([, why]) => why)]
     .map(([why, group]) => `${nameList(group.map(([id]) => String(id)))} ${reasonText(why)}`)
     .join(', ')
 }

@@ -10,7 +10,6 @@
 import type { Problem } from '../../config/security/verdict.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
-import { groupBy } from '../../support/group.ts'
 import { reasonText } from '../../support/plan-phrases.ts'
 import { nameList } from '../network/model.ts'
 import { type Remedy, remedyText } from '../remedies.ts'
@@ -161,7 +160,7 @@ export function examinedIfPassed(answers: readonly Answer[]): string | undefined
 /** The servers whose answer is unknown, with the reasons: `servers 1, 2 (reason); server 3 (reason)`. */
 export function unknownText(answers: readonly Answer[]): string {
   const unknowns = answers.filter((outcome) => outcome.answer === 'unknown')
-  return [...groupBy(unknowns, ({ why }) => why)]
+  return [...Map.groupBy(unknowns, ({ why }) => why)]
     .map(([why, group]) =>
       distinctServerIds(group).length === 0 ? why : `${nameList(distinctServerIds(group))} ${reasonText(why)}`,
     )

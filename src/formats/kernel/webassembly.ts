@@ -1,5 +1,4 @@
 import { attempt, attemptUnless } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 
 /** The part of the API that is used. TypeScript declares WebAssembly only in its DOM library. */
 interface WebAssemblyApi {
@@ -22,7 +21,7 @@ export function compile(base64: string): object | undefined {
   const wasm = api()
   if (wasm === undefined) return undefined
   const compileModule = () => new wasm.Module(Buffer.from(base64, 'base64'))
-  return attempt(() => getOrInsert(compiledModules, base64, compileModule))
+  return attempt(() => compiledModules.getOrInsertComputed(base64, compileModule))
 }
 
 /** The exports of a new instance; undefined where the module does not compile, or its memory cannot be reserved. */

@@ -4,7 +4,6 @@
  *   message => (NAME ':' scalar | NAME ':'? '{' message '}')*
  *   scalar  => a number, the name of an enum value, or a quoted string with C escapes
  */
-import { getOrInsert } from '../../support/group.ts'
 
 /** The values of each field. A scalar is a Latin-1 string, so that it has one character for each byte. */
 export type TextMessage = ReadonlyMap<string, readonly (string | TextMessage)[]>
@@ -29,10 +28,10 @@ export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
     const message = messageStack.at(-1)!
     if (openingBrace !== undefined) {
       const nestedMessage = new Map()
-      getOrInsert(message, name!, () => []).push(nestedMessage)
+      message.getOrInsertComputed(name!, () => []).push(nestedMessage)
       messageStack.push(nestedMessage)
     } else if (name !== undefined) {
-      getOrInsert(message, name, () => []).push(bareScalar ?? unescapeString(quotedScalar!))
+      message.getOrInsertComputed(name, () => []).push(bareScalar ?? unescapeString(quotedScalar!))
     } else if (closingBrace !== undefined && messageStack.length > 1) {
       messageStack.pop()
     } else {

@@ -1,7 +1,6 @@
 /* Protocol Buffers through protobufjs, which is loaded when the first message is decoded. */
 import type * as Protobuf from 'protobufjs'
 import { attempt } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { requireLibrary } from '../../support/require-library.ts'
 import { exactInteger } from './integer.ts'
 import { printableText } from './text.ts'
@@ -53,7 +52,7 @@ export function numberedFields(bytes: Uint8Array, depth = 0): MessageFields | nu
       const wireType = tag & 7
       const value = fieldValue(reader, wireType, depth)
       if (fieldNumber === 0 || value === undefined || count === MAX_FIELDS) return null
-      getOrInsert(fields, fieldNumber, () => []).push(value)
+      fields.getOrInsertComputed(fieldNumber, () => []).push(value)
     }
   } catch {
     return null

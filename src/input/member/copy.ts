@@ -11,7 +11,6 @@ import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import { registerTemporaryName } from '../../support/extracted-archives.ts'
 import type { Finding } from '../../support/finding.ts'
 import { usableBytes } from '../../support/free-space.ts'
-import { groupBy } from '../../support/group.ts'
 import { surveyedJvm } from './jvm.ts'
 import type { ListedMember } from './list.ts'
 import { Mirror } from './mirror.ts'
@@ -91,7 +90,7 @@ const nameOf = ({ path }: ListedFile): string => basename(path)
 
 /** Files of the same name in two directories are compared by a reader that cannot wait for a transfer. */
 async function fetchNamesakes(mirror: Mirror, files: readonly ListedFile[]): Promise<void> {
-  const filesByName = groupBy(files, nameOf)
+  const filesByName = Map.groupBy(files, nameOf)
   const hasNamesake = (file: ListedFile): boolean => filesByName.get(nameOf(file))!.length > 1
   await mirror.fetchNow(files.filter(hasNamesake))
 }

@@ -4,7 +4,6 @@
  */
 
 import { maxOf } from '../../support/bigint.ts'
-import { groupBy } from '../../support/group.ts'
 import { filterAsync } from '../../support/pool.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
 import { SESSION_SERVER_IDS } from '../client/session-id.ts'
@@ -26,7 +25,7 @@ export function newestMembership(members: readonly ObservedMember[]): Membership
   const newestLists = lists.filter((list) => versionOf(list) === highestVersion)
 
   const respondingIds = members.flatMap(({ answer }) => answer?.id ?? [])
-  const candidates = [...groupBy(newestLists, peersText).values()].map((equalLists) => {
+  const candidates = [...Map.groupBy(newestLists, peersText).values()].map((equalLists) => {
     const list = equalLists[0]!
     return { list, count: equalLists.length, listsResponder: respondingIds.some((id) => list.servers.has(BigInt(id))) }
   })

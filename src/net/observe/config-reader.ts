@@ -1,7 +1,6 @@
 /* Reads a member's /zookeeper/config. The session that reads it also shows the id of that member. */
 
 import { isCode } from '../../support/errors.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { isLoginFailure } from '../client/sasl/errors.ts'
 import type { ConfigZnode } from './from-client.ts'
 import { isInQuorum, type ObservedMember, type ObserveOptions, type SourceFailure } from './model.ts'
@@ -50,7 +49,7 @@ export class ConfigReader {
   /** Null if the read is not possible or fails. */
   async read(member: ObservedMember): Promise<ConfigZnode | null> {
     if (!this.#mayOpenSessions || !hasConfigZnode(member)) return null
-    const result = await getOrInsert(this.#reads, member, () =>
+    const result = await this.#reads.getOrInsertComputed(member, () =>
       readOrThrow(member, this.#options).catch((error) => {
         if (isLoginFailure(error)) this.#rejections.set(member, error)
         return failureOf('client', error)

@@ -10,7 +10,6 @@
  * `lresp` uses the server's own clock and is ignored. 3.4 to 3.9: ServerCnxn.dumpConnectionInfo, getConnectionInfo.
  */
 
-import { groupBy } from '../../support/group.ts'
 import { id64From, linesOf, numberFrom } from './fields.ts'
 import type { ObservedMember } from './model.ts'
 import { type PortResponse, type QueryOptions, queryMember, type Report } from './query.ts'
@@ -166,7 +165,7 @@ export interface TopClient {
 export async function topClient(member: ObservedMember, options: QueryOptions): Promise<TopClient | null> {
   if (member.answer === null) return null
   const { connections } = await readConnections(member, options)
-  const byClient = groupBy(connections, ({ address, secure }) => `${address} ${secure}`)
+  const byClient = Map.groupBy(connections, ({ address, secure }) => `${address} ${secure}`)
   const [largestGroup] = [...byClient.values()].sort((a, b) => b.length - a.length)
   return largestGroup === undefined ? null : { address: largestGroup[0]!.address, connections: largestGroup.length }
 }

@@ -4,7 +4,7 @@
  */
 
 import { isIP } from 'node:net'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { MAX_PORT } from '../../support/host-address.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
 import { resolveName } from '../reach.ts'
@@ -101,7 +101,7 @@ function rememberedAddresses(
 ): MemberAddress[] {
   const seedIds = new Set(seeds.map(({ address }) => knownMembers[addressKey(address)]?.id))
   const secure = seeds[0]?.address.clientPort === null
-  const byId = groupBy(Object.entries(knownMembers), ([, member]) => member?.id ?? undefined)
+  const byId = groupDefinedBy(Object.entries(knownMembers), ([, member]) => member?.id ?? undefined)
   return [...byId].flatMap(([id, entries]): MemberAddress[] => {
     const [latestAddressKey] = entries.at(-1)!
     const [, host, digits] = /^(.+):(\d{1,5})$/.exec(latestAddressKey) ?? []

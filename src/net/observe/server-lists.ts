@@ -1,7 +1,6 @@
 /* Compares the server lists that the members of an ensemble report. */
 
 import type { ServerLine } from '../../config/ensemble.ts'
-import { groupBy } from '../../support/group.ts'
 import { type Membership, peerEntry } from './membership.ts'
 import type { ObservedMember } from './model.ts'
 
@@ -64,7 +63,7 @@ function groupByListText(members: readonly ObservedMember[]): MemberGroup[] {
   membersWithList.sort((a, b) => Number(listsOnlyVoters(a)) - Number(listsOnlyVoters(b)))
   const keyOf = (member: ObservedMember): string =>
     `${listsOnlyVoters(member)} ${listOf(member).text.replaceAll(CLIENT_ADDRESSES, '')}`
-  return [...groupBy(membersWithList, keyOf).values()]
+  return [...Map.groupBy(membersWithList, keyOf).values()]
 }
 
 /** Merges the groups whose lists all agree entry by entry. */

@@ -4,7 +4,7 @@
  */
 
 import { hostKind } from '../../config/topology.ts'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { hasConfigZnode, isReadFailure, readConfig } from './config-reader.ts'
 import { observeMember } from './member.ts'
 import type { ClientAddress } from './membership.ts'
@@ -30,7 +30,9 @@ export async function resolveSharedLoopback(
   addresses: readonly MemberAddress[],
   options: ObserveOptions,
 ): Promise<readonly MemberAddress[]> {
-  const groups = groupBy(addresses, (address) => (address.peerHost === undefined ? undefined : addressKey(address)))
+  const groups = groupDefinedBy(addresses, (address) =>
+    address.peerHost === undefined ? undefined : addressKey(address),
+  )
   const resolvedGroups = await Promise.all([...groups.values()].map((group) => resolveGroup(group, options)))
   return [...addresses.filter(({ peerHost }) => peerHost === undefined), ...resolvedGroups.flat()]
 }

@@ -1,7 +1,7 @@
 /* One cause gives one finding: a finding that follows from another one in the same file is merged into it. */
 import { byLevel } from '../../config/rules/rule.ts'
 import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 
 type Explains = (cause: Finding, effect: Finding) => boolean
 
@@ -27,7 +27,7 @@ const CAUSES: Readonly<Record<string, Explains>> = {
 
 /** A cause takes the level of its worst consequence, so merging never changes the exit code. */
 export function mergeConsequences(findings: readonly Finding[]): readonly Finding[] {
-  const causesByFile = groupBy(findings, ({ code, file = '' }) => (code in CAUSES ? file : undefined))
+  const causesByFile = groupDefinedBy(findings, ({ code, file = '' }) => (code in CAUSES ? file : undefined))
   const rootCause = (effect: Finding): Finding | undefined => {
     const cause = causesByFile
       .get(effect.file ?? '')
@@ -35,7 +35,7 @@ export function mergeConsequences(findings: readonly Finding[]): readonly Findin
     if (cause === undefined) return undefined
     return rootCause(cause) ?? cause
   }
-  const effectsByCause = groupBy(findings, rootCause)
+  const effectsByCause = groupDefinedBy(findings, rootCause)
   const mergedEffects = new Set([...effectsByCause.values()].flat())
   return findings
     .filter((finding) => !mergedEffects.has(finding))

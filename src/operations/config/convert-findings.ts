@@ -9,7 +9,7 @@ import { configuredKeys, displaySettingValue, type Member, settingOf } from '../
 import { isSince, RELEASE_LINES, type Release, releaseFor, releasesIn } from '../../config/release.ts'
 import { changesBetween } from '../../config/upgrade/changes.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 
 export interface Converted {
   readonly member: Member
@@ -43,7 +43,7 @@ export function releaseFindings(
   const bySetting = ({ code, key }: Finding): string | undefined => (key ? `${code} ${key}` : key)
   const byMessage = ({ message }: Finding): string => message
   // Several source releases may report the same change. Only its most severe finding is kept.
-  const groups = groupBy(changes, from === undefined ? bySetting : byMessage)
+  const groups = groupDefinedBy(changes, from === undefined ? bySetting : byMessage)
   return [...groups.values()].map((duplicates) => {
     const finding = { ...duplicates.toSorted(bySeverity)[0]!, file: member.file }
     return finding.evidence?.set === 'admin.enableServer=true' ? { ...finding, code: 'convert.admin-off' } : finding

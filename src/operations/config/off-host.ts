@@ -7,7 +7,7 @@ import type { Member } from '../../config/member.ts'
 import { lintFinding } from '../../config/rules/rule.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
 import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 
 /** Lets the parser check the static settings when the dynamic file is not available. */
 const PLACEHOLDER_MEMBERSHIP = parseProperties(Buffer.from('server.1=127.0.0.1:2888:3888\n'))
@@ -17,7 +17,7 @@ export const isDenied = (state: unknown): boolean => state === 'hidden' || state
 
 /** Applies `offHost` to each configuration whose dataDir is absent, unreadable, or evidently on another machine. */
 export function withUnknownFiles(configs: readonly LoadedMember[]): readonly LoadedMember[] {
-  const byDataDir = groupBy(configs, ({ member }) => member.settings.get('dataDir')?.value)
+  const byDataDir = groupDefinedBy(configs, ({ member }) => member.settings.get('dataDir')?.value)
   return configs.map((config) => {
     const dataDir = config.member.settings.get('dataDir')?.value
     if (dataDir === undefined) return config

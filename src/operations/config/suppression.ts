@@ -8,7 +8,6 @@ import type { Member } from '../../config/member.ts'
 import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { getOrInsert } from '../../support/group.ts'
 
 export interface FilteredFindings {
   readonly findings: readonly Finding[]
@@ -43,7 +42,7 @@ export function suppress(
   const memberComments = configs.map(({ member }) => readComments(member))
   const commentsByFile = new Map<string | undefined, Comments[]>()
   for (const comments of memberComments) {
-    for (const file of comments.files) getOrInsert(commentsByFile, file, () => []).push(comments)
+    for (const file of comments.files) commentsByFile.getOrInsertComputed(file, () => []).push(comments)
   }
 
   const unreadableFiles = new Set(configs.flatMap(({ member, problem }) => (problem === null ? [] : [member.file])))

@@ -4,7 +4,6 @@ import { numberedName } from '../../serverlog/member-names.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
 import type { Severity } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 
 const DATA_FAULT = /^(data|log)\.|start-failed/
 
@@ -54,7 +53,7 @@ export function isStartOrExit(kind: MemberEvent['kind']): boolean {
 }
 
 export function lastOfEachMember(events: readonly MemberEvent[]): readonly MemberEvent[] {
-  return [...groupBy(events, ({ member }) => member).values()].map((memberEvents) => memberEvents.at(-1)!)
+  return [...Map.groupBy(events, ({ member }) => member).values()].map((memberEvents) => memberEvents.at(-1)!)
 }
 
 export function occurrences(events: readonly MemberEvent[]): number {

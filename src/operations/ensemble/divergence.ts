@@ -10,7 +10,6 @@ import { type MemberState, type ObservedMember, stateOf } from '../../net/observ
 import { ascending } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
 import type { Progress } from '../../support/progress.ts'
 import type { MemberEvidence } from '../../tree/verdict/verdict.ts'
@@ -116,7 +115,7 @@ function countCommonZxids(evidence: readonly MemberEvidence[]): number {
   const digestKeys = evidence.flatMap(({ line: releaseLine, digests }) =>
     [...(digests?.keys() ?? [])].map((zxid) => `${releaseLine} ${zxid}`),
   )
-  return [...groupBy(digestKeys, (key) => key).values()].filter(({ length }) => length > 1).length
+  return [...Map.groupBy(digestKeys, (key) => key).values()].filter(({ length }) => length > 1).length
 }
 
 function summarizeTrees({ path, evidence, znodes, differing, unreadable }: TreeComparison): ComparedTrees {

@@ -2,7 +2,7 @@
 
 import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { GET_HOSTS, GET_ROOT } from '../../support/advice.ts'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { namesOf } from './rule.ts'
 
 const REASONS = {
@@ -78,6 +78,6 @@ export function bestStep(gaps: readonly Gap[], disks?: Gap): string | undefined 
   if (failed !== undefined) return `${GET_ROOT} (${gapText(failed)})`
   if (disks?.reason === 'off') return 'omit --no-local'
   if (disks?.reason === 'host') return STEPS.host
-  const byStep = [...groupBy(gaps, ({ reason }) => STEPS[reason])]
+  const byStep = [...groupDefinedBy(gaps, ({ reason }) => STEPS[reason])]
   return byStep.sort(([, a], [, b]) => b.length - a.length)[0]?.[0]
 }

@@ -5,7 +5,6 @@ import { type DetectedApplication, findAll, MODULES } from '../../apps/detect.ts
 import { createOwnerLookup } from '../../apps/nesting.ts'
 import { compareText } from '../../apps/node.ts'
 import { Report } from '../../apps/report.ts'
-import { groupBy } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type InspectionResult, type InspectOptions, inspect } from './inspect.ts'
 import { reportUnknown } from './unknown-subtrees.ts'
@@ -77,7 +76,7 @@ async function examine(
 }
 
 function reportUnchecked(others: readonly Application[], report: Report): void {
-  for (const [type, group] of groupBy(others, ({ type }) => type)) {
+  for (const [type, group] of Map.groupBy(others, ({ type }) => type)) {
     const { path } = group[0]!
     const subject = group.length === 1 ? `${path} was` : `${path} and ${group.length - 1} more were`
     const message = `${type} at ${subject} detected but not checked for problems`

@@ -12,7 +12,6 @@ import { newStore } from '../../change/member/edits.ts'
 import { withLease } from '../../change/member/lease.ts'
 import { restartedError } from '../../change/member/service.ts'
 import { type Check, LOSES_NOTHING } from '../../support/change.ts'
-import { groupBy } from '../../support/group.ts'
 import type { MemberSite } from './member-site.ts'
 import type { Members } from './members.ts'
 import { ownerNotes } from './owner.ts'
@@ -155,7 +154,7 @@ function unstartedChecks(idle: readonly MemberSite[], awaitsRelease: boolean): r
 }
 
 function directoryNotes(sites: readonly MemberSite[]): readonly string[] {
-  const groups = groupBy(sites, ({ dataDir, dataLogDir }) =>
+  const groups = Map.groupBy(sites, ({ dataDir, dataLogDir }) =>
     dataDir === dataLogDir ? `dataDir ${dataDir}` : `dataDir ${dataDir} and dataLogDir ${dataLogDir}`,
   )
   return [...groups].map(([directories, group]) => `replaces the data in ${directories} on ${sitesName(group)}`)

@@ -6,7 +6,6 @@ import { runOnHost } from '../../change/member/host.ts'
 import type { HostFiles } from '../../change/member/host-files.ts'
 import { probeInput } from '../../net/remote/input-probe.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { groupBy } from '../../support/group.ts'
 import type { MemberSite } from './member-site.ts'
 
 type Subject = Pick<MemberSite, 'executor' | 'dataDir' | 'files'>
@@ -21,7 +20,7 @@ const bytesIn = ({ entries }: HostFiles, directory: string): number =>
 
 /** `stagedBytes` of new data wait in the undo directory of dataDir while the old files are copied. Pure. */
 export function moveRefusal(site: Subject, stagedBytes: number): Refusal | null {
-  for (const stores of groupBy(site.files.separate, ({ device }) => device).values()) {
+  for (const stores of Map.groupBy(site.files.separate, ({ device }) => device).values()) {
     const { root, freeBytes } = stores[0]!
     const oldBytes = stores.reduce((sum, store) => sum + bytesIn(site.files, `${store.root}/version-2`), 0)
     const staged = stores.some((store) => store.root === site.dataDir) ? stagedBytes : 0

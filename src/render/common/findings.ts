@@ -2,7 +2,6 @@
 
 import { hex64 } from '../../support/bigint.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { isNote } from './notes.ts'
 import { printable, SEVERITY_COLORS, type Style } from './style.ts'
@@ -20,7 +19,7 @@ export function findingsText(findings: readonly Finding[], style: Style, passedC
   const worstFirst = findings.toSorted(bySeverity)
   if (style.verbose) return worstFirst.map((finding) => findingText(finding, style)).join('')
   const shownFindings = worstFirst.filter((finding) => !isNote(finding))
-  const groups = groupBy(shownFindings, (finding) =>
+  const groups = Map.groupBy(shownFindings, (finding) =>
     JSON.stringify([finding.severity, finding.code, finding.remedy, serversOf(finding)]),
   )
 
@@ -46,7 +45,7 @@ export function findingText(finding: Finding, style: Style): string {
 /** Formats findings that share a code and remedy: each message once with all its locations, then the remedy. */
 function groupText(group: readonly Finding[], style: Style): string {
   const { remedy } = group[0]!
-  const byMessage = [...groupBy(group, ({ message }) => message).values()]
+  const byMessage = [...Map.groupBy(group, ({ message }) => message).values()]
   const headlines = byMessage.map((repeats) => `${headline(repeats[0]!, locationsText(repeats), style)}\n`)
   const detailLine = (label: string, text: string | undefined): string =>
     text === undefined ? '' : `  ${style.color.bold(label)} ${printable(text)}\n`

@@ -2,7 +2,7 @@
 
 import { basename, dirname } from 'node:path'
 import type { Plan, PlanStep } from '../../support/change.ts'
-import { groupBy, runsOf } from '../../support/group.ts'
+import { runsOf } from '../../support/group.ts'
 import { isNewFileDetail } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { hiddenText } from './findings.ts'
@@ -36,7 +36,7 @@ function commonDirectory(files: readonly string[]): string {
 
 /** One line for the snapshots and one for the logs. A purge deletes both oldest first. */
 function purgeLines(steps: readonly PlanStep[]): readonly string[] {
-  const stepsByFileKind = groupBy(steps, ({ target }) => basename(target).split('.')[0]!)
+  const stepsByFileKind = Map.groupBy(steps, ({ target }) => basename(target).split('.')[0]!)
   return [...stepsByFileKind].map(([kind, files]) => {
     const firstPath = files[0]!.target
     const otherNames = files.slice(1).map(({ target }) => basename(target))

@@ -1,5 +1,4 @@
 import type * as StringWidth from 'string-width'
-import { getOrInsert } from '../../support/group.ts'
 import { requireLibrary } from '../../support/require-library.ts'
 
 /** ASCII, Latin letters, and the punctuation, arrows, operators, lines and shapes that zkops prints: one column each. */
@@ -26,7 +25,7 @@ export function displayWidth(text: string): number {
 function runWidth(run: string): number {
   // Initializing string-width takes about 60 ms.
   library ??= requireLibrary<typeof StringWidth>('string-width')
-  return getOrInsert(runWidths, run, () => library!.default(run))
+  return runWidths.getOrInsertComputed(run, () => library!.default(run))
 }
 
 export function widest(texts: readonly string[]): number {

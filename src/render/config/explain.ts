@@ -2,7 +2,7 @@
 
 import { basename, dirname } from 'node:path'
 import type { EffectiveValue, ExplainedKey, ExplainResult } from '../../operations/config/explain.ts'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { hiddenText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -51,7 +51,7 @@ function recommendedText(min: ExplainedKey['min'], max: ExplainedKey['max']): st
 
 /** Shows one default, or the default of each release line if they differ. */
 function defaultsByReleaseText(defaults: ExplainedKey['defaults']): string {
-  const releasesByValue = groupBy(Object.keys(defaults), (release) => defaults[release])
+  const releasesByValue = groupDefinedBy(Object.keys(defaults), (release) => defaults[release])
   const parts = [...releasesByValue].map(([value, releases]) => {
     const text = defaultValueText(value)
     return releasesByValue.size === 1 ? text : `${text} (${releases.join(', ')})`

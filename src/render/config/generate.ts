@@ -4,7 +4,6 @@ import { basename, dirname, join, relative, sep } from 'node:path'
 import type { FileDiff } from '../../change/files/write.ts'
 import type { ExplainedMember } from '../../operations/config/generate/generate.ts'
 import type { PlanResult } from '../../support/change.ts'
-import { groupBy } from '../../support/group.ts'
 import { lineDiff } from '../../support/line-diff.ts'
 import { plural } from '../../support/plural.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -42,7 +41,7 @@ export function groupedDiffsText(diffs: readonly FileDiff[], style: Style): stri
   const changes = diffs
     .map((diff) => ({ file: diff.file, text: diffText(diff, style) }))
     .filter(({ text }) => text !== '')
-  const groups = groupBy(changes, ({ file, text }) => `${basename(file)}\n${text}`)
+  const groups = Map.groupBy(changes, ({ file, text }) => `${basename(file)}\n${text}`)
   const sections = [...groups.values()].map((group) => {
     const { file, text } = group[0]!
     const directories = group.map((change) => dirname(change.file))
@@ -64,7 +63,7 @@ function diffText({ before, after }: FileDiff, { color, verbose }: Style): strin
 /** One step for the new files and one for the replaced ones, unless --verbose is given. */
 export function groupedPlan(plan: Plan, output: string, style: Style): Plan {
   if (style.verbose) return plan
-  const stepsByAction = groupBy(plan.steps, ({ action }) => action)
+  const stepsByAction = Map.groupBy(plan.steps, ({ action }) => action)
   const steps = [...stepsByAction.values()].map((group, i) => ({ ...mergedStep(group, output), n: i + 1 }))
   const undo =
     plan.undo.length > MAX_SHOWN_UNDO_LENGTH ? 'with one command, which is printed after the change' : plan.undo

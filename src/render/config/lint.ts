@@ -2,7 +2,6 @@ import { basename } from 'node:path'
 import { byLevel } from '../../config/rules/rule.ts'
 import type { FileVerdict, LintResult } from '../../operations/config/lint.ts'
 import { type Finding, findingIdentity } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { hiddenText } from '../common/findings.ts'
 import { printable, SEVERITY_COLORS, type Style } from '../common/style.ts'
@@ -61,7 +60,7 @@ function entriesText(entries: readonly Entry[], result: LintResult, { color }: S
 /** Groups identical findings. Within a level, those about explicit settings precede those about defaults. */
 function groupIdentical(findings: readonly Finding[]): readonly (readonly Finding[])[] {
   const sorted = findings.toSorted((a, b) => byLevel(a, b) || lineOf(a) - lineOf(b))
-  return [...groupBy(sorted, findingIdentity).values()]
+  return [...Map.groupBy(sorted, findingIdentity).values()]
 }
 
 function headingOf(files: readonly string[], { files: allFiles, findings }: LintResult): string {
@@ -76,8 +75,8 @@ function headingOf(files: readonly string[], { files: allFiles, findings }: Lint
 function verdictEntries({ verdicts, findings }: LintResult, style: Style): readonly Entry[] {
   const emptyFiles = new Set(findings.filter(({ evidence }) => evidence?.noConfiguration).map(({ file }) => file))
   const shownVerdicts = verdicts.filter(({ file }) => !emptyFiles.has(file))
-  const byFile = groupBy(shownVerdicts, ({ file }) => file)
-  const byText = groupBy([...byFile.keys()].sort(), (file) => verdictText(byFile.get(file)!, style))
+  const byFile = Map.groupBy(shownVerdicts, ({ file }) => file)
+  const byText = Map.groupBy([...byFile.keys()].sort(), (file) => verdictText(byFile.get(file)!, style))
   return [...byText].map(([text, files]) => ({ files, text }))
 }
 
@@ -87,7 +86,7 @@ function verdictText(verdicts: readonly FileVerdict[], { color }: Style): string
   const refusals = verdicts.filter(({ accepted }) => !accepted)
 
   let text = acceptances.length === 0 ? '' : `  ${color.green('accepted')} by ${releases(acceptances)}\n`
-  for (const [error, group] of groupBy(refusals, ({ serverError }) => serverError ?? '')) {
+  for (const [error, group] of Map.groupBy(refusals, ({ serverError }) => serverError ?? '')) {
     text += `  ${color.red('refused')} by ${releases(group)}: ${printable(error)}\n`
   }
   return text

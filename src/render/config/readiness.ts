@@ -1,5 +1,4 @@
 import type { JobReadiness } from '../../operations/config/inventory/job-needs.ts'
-import { groupBy } from '../../support/group.ts'
 import { printable, type Style } from '../common/style.ts'
 
 const NAMES: Readonly<Record<JobReadiness['job'], string>> = {
@@ -12,7 +11,7 @@ const NAMES: Readonly<Record<JobReadiness['job'], string>> = {
 
 /** Jobs that lack the same things share a line. */
 export function readinessText(jobs: readonly JobReadiness[], { color }: Style): string {
-  const groups = [...groupBy(jobs, ({ lacks }) => lacks.map((lack) => `  ${printable(lack)}\n`).join(''))]
+  const groups = [...Map.groupBy(jobs, ({ lacks }) => lacks.map((lack) => `  ${printable(lack)}\n`).join(''))]
   const readyGroups = groups.filter(([lacks]) => lacks === '')
   const blockedGroups = groups.filter(([lacks]) => lacks !== '')
   return [...readyGroups, ...blockedGroups]

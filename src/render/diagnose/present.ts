@@ -1,6 +1,5 @@
 /* The current state of the ensemble, and the routine records in its logs. */
 import type { DiagnoseResult, MemberCondition } from '../../operations/diagnose/result.ts'
-import { groupBy } from '../../support/group.ts'
 import { countText } from '../common/amounts.ts'
 
 const CONDITION_TEXTS: Readonly<Record<MemberCondition, string>> = {
@@ -28,7 +27,7 @@ export interface CurrentStateText {
 export function currentStateText({ present, findings }: DiagnoseResult): CurrentStateText | undefined {
   if (present === undefined || present.members.length === 0) return undefined
   const { hasQuorum, members } = present
-  const byCondition = groupBy(members, ({ condition }) => condition)
+  const byCondition = Map.groupBy(members, ({ condition }) => condition)
   const servingCount = byCondition.get('serving')?.length ?? 0
   const isHealthy = servingCount === members.length
 

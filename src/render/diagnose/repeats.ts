@@ -3,13 +3,12 @@
 import { listText } from '../../operations/diagnose/problem.ts'
 import type { DiagnosisFinding } from '../../operations/diagnose/result.ts'
 import { withoutServerName } from '../../serverlog/member-names.ts'
-import { groupBy } from '../../support/group.ts'
 import { countOf } from '../common/amounts.ts'
 
 /** Members usually have the same settings and problems, so a finding is often repeated for each. */
 export function withoutRepeats(findings: readonly DiagnosisFinding[]): readonly DiagnosisFinding[] {
   // A finding that is its own key stays alone in its group.
-  const groups = groupBy(findings, (finding) => repeatKey(finding) ?? finding)
+  const groups = Map.groupBy(findings, (finding) => repeatKey(finding) ?? finding)
   return [...groups.values()].map(mergeRepeats)
 }
 

@@ -2,7 +2,6 @@
 
 import type { ComparedTrees, Divergence } from '../../operations/ensemble/divergence.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { groupBy } from '../../support/group.ts'
 import { hostText } from '../../support/host-port.ts'
 import type { DifferingZnode, MemberCopy } from '../../znodes/members/differences.ts'
 import { countOrDash, countText, hexOrDash } from '../common/amounts.ts'
@@ -65,7 +64,7 @@ function treeCoverageText({ znodes, differing, notCompared }: ComparedTrees): st
 /** Shows the path of a znode and each member's copy of it. Members with the same copy share a line. */
 function differingZnodeText({ path, parts, copies }: DifferingZnode, style: Style): string {
   const { color } = style
-  const lines = [...groupBy(copies, (copy) => copyText(copy, parts, style))].map(([text, group]) => {
+  const lines = [...Map.groupBy(copies, (copy) => copyText(copy, parts, style))].map(([text, group]) => {
     const members = printable(group.map(({ member }) => member).join(', '))
     return `    ${group.length === 1 ? 'server' : 'servers'} ${members}: ${text}\n`
   })

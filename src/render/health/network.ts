@@ -5,7 +5,6 @@
 
 import { HERE, type JudgedLink, type PortKind } from '../../ensemble/network/model.ts'
 import type { NetworkCheck } from '../../operations/health/network/check.ts'
-import { groupBy } from '../../support/group.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
@@ -78,7 +77,7 @@ function cellText({ outcome, verdict, ms }: JudgedLink): string {
 function nameResolutionText({ names }: NetworkCheck, { color }: Style): readonly string[] {
   if (names.length === 0) return []
   const rows = names.flatMap(({ name, seen }) => {
-    const sourcesByAnswer = groupBy(seen, ({ addresses }) => addressesText(addresses))
+    const sourcesByAnswer = Map.groupBy(seen, ({ addresses }) => addressesText(addresses))
     return [...sourcesByAnswer].map(([addresses, sources], i) => [
       `  ${i === 0 ? printable(name) : ''}`,
       printable(addresses),

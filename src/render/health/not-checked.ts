@@ -1,7 +1,7 @@
 import type { HealthResult } from '../../operations/health/check.ts'
 import type { RuleCheck } from '../../operations/health/checks.ts'
 import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 
 const isDiskUsage = ({ code }: RuleCheck): boolean => code === 'health.disk-usage'
@@ -9,7 +9,9 @@ const isDiskUsage = ({ code }: RuleCheck): boolean => code === 'health.disk-usag
 /** One line per reason: disk usage first, then by the number of rules. */
 export function notCheckedLines(checks: readonly RuleCheck[]): readonly string[] {
   const weight = (rules: readonly RuleCheck[]): number => (rules.some(isDiskUsage) ? checks.length : rules.length)
-  const groups = [...groupBy(checks, ({ notChecked }) => notChecked)].sort(([, a], [, b]) => weight(b) - weight(a))
+  const groups = [...groupDefinedBy(checks, ({ notChecked }) => notChecked)].sort(
+    ([, a], [, b]) => weight(b) - weight(a),
+  )
   return groups.map(([reason, rules]) => {
     const names = rules.map(({ code }) => code.slice('health.'.length))
     return `not checked: ${names.join(', ')} (${reason})`

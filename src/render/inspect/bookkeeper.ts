@@ -2,7 +2,6 @@
 
 import { type BookKeeperCluster, summarizeBookKeeper } from '../../apps/pulsar/bookkeeper.ts'
 import type { AffectedLedger } from '../../apps/pulsar/ledgers.ts'
-import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { countText } from '../common/amounts.ts'
 import { ageText, type Block, listRow, type Rows } from './common.ts'
@@ -33,7 +32,7 @@ export function bookKeeperBlock(cluster: BookKeeperCluster): Block {
 
 /** Groups the ledgers by topic, because one topic can have thousands. */
 function ledgerRow(label: string, ledgers: readonly AffectedLedger[]): Rows {
-  const byTopic = [...groupBy(ledgers, ({ id, topic }) => topic ?? `ledger ${id}`)]
+  const byTopic = [...Map.groupBy(ledgers, ({ id, topic }) => topic ?? `ledger ${id}`)]
   return listRow(label, byTopic, ([name, group]) =>
     group[0]!.topic === null ? name : `${name} (${plural(group.length, 'ledger')})`,
   )

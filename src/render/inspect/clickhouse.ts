@@ -6,7 +6,6 @@ import { entriesText } from '../../apps/clickhouse/formats.ts'
 import type { ClickHouseEntry } from '../../apps/clickhouse/module.ts'
 import type { Replica } from '../../apps/clickhouse/replica.ts'
 import type { Table } from '../../apps/clickhouse/table.ts'
-import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { countOf, countText, spanText } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
@@ -80,7 +79,7 @@ function replicaTotalRow(replicas: readonly Replica[]): Rows {
 
 /** Replicas are usually named after their server, so this shows which servers are down. */
 function inactiveReplicaNames(replicas: readonly Replica[]): readonly string[] {
-  const counts = [...groupBy(replicas, ({ name }) => name)].map(([name, group]) => ({
+  const counts = [...Map.groupBy(replicas, ({ name }) => name)].map(([name, group]) => ({
     name,
     tableCount: group.length,
     inactiveCount: group.filter((replica) => replica.active === false).length,

@@ -3,7 +3,6 @@
 import type { InspectionResult } from '../../operations/inspect/inspect.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import { countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { isNote } from '../common/notes.ts'
@@ -40,7 +39,7 @@ const MAX_FINDINGS_PER_GROUP = 10
 function findingLines(findings: readonly Finding[], style: Style): readonly string[] {
   // Notes are the info findings that are only counted without --verbose, so they need no grouping.
   const essentialFindings = findings.filter((finding) => !isNote(finding)).toSorted(bySeverity)
-  const groups = groupBy(essentialFindings, ({ severity, code }) => `${severity} ${code}`)
+  const groups = Map.groupBy(essentialFindings, ({ severity, code }) => `${severity} ${code}`)
   const lines = [...groups].flatMap(([title, group]) => groupLines(title, group, style))
 
   const notes = findings.filter(isNote)

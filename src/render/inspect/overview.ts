@@ -1,5 +1,4 @@
 import type { ApplicationSummary } from '../../operations/inspect/overview.ts'
-import { groupBy } from '../../support/group.ts'
 import { countText, sizeText } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
 import { headedColumns } from '../common/table.ts'
@@ -8,7 +7,7 @@ import { MAX_ROWS, type Rows, type View } from './common.ts'
 export const OVERVIEW_VIEW: View<ApplicationSummary> = {
   noun: 'known applications',
   lines(applications, style) {
-    const largeGroups = [...groupBy(applications, ({ type }) => type).values()].filter(
+    const largeGroups = [...Map.groupBy(applications, ({ type }) => type).values()].filter(
       ({ length }) => length > MAX_ROWS,
     )
     const summarizedTypes = new Set(largeGroups.map(([first]) => first!.type))

@@ -2,7 +2,6 @@
 
 import type { PreCheck } from '../../operations/reconfig/checks/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
-import { groupBy } from '../../support/group.ts'
 import { precheckMessage, soleReasonOf } from '../../support/plan-phrases.ts'
 import { isReminder } from '../common/checks.ts'
 import { countsText } from '../common/setup-gaps.ts'
@@ -74,7 +73,7 @@ function checkName(check: string, { verbose }: Style): string {
 /** Merges the checks whose details end with the same reason. */
 function mergeByReason(checks: PreChecks): PreChecks {
   // A check without a single reason is its own key, and so stays alone in its group.
-  const groups = groupBy(checks, (check) => soleReasonOf(check.detail) ?? check)
+  const groups = Map.groupBy(checks, (check) => soleReasonOf(check.detail) ?? check)
   return [...groups.values()].map(mergeChecks)
 }
 

@@ -3,7 +3,6 @@
 import { nameList } from '../../ensemble/network/model.ts'
 import type { ConfigDiff } from '../../operations/roll/config/diff.ts'
 import type { PhaseDiff } from '../../operations/roll/tls/tls.ts'
-import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { hiddenText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -24,7 +23,7 @@ export function configDiffsText(files: readonly FileDiff[], style: Style): strin
   if (style.verbose) return files.map((diff) => unifiedDiffText(diff, style)).join('')
 
   const lines: string[] = []
-  for (const [heading, changes] of groupBy(sharedChanges(files), (change) => change.heading)) {
+  for (const [heading, changes] of Map.groupBy(sharedChanges(files), (change) => change.heading)) {
     lines.push(`${style.color.bold(heading)}\n`)
     for (const { text } of changes) lines.push(`  ${printable(text)}\n`)
   }
@@ -39,7 +38,7 @@ function sharedChanges(files: readonly FileDiff[]): SharedChange[] {
   const memberChanges = files.flatMap((diff) =>
     changesOf(diff).map((text) => ({ id: diff.id, subject: subjectOf(diff), text })),
   )
-  const groups = groupBy(memberChanges, ({ subject, text }) => subject + text)
+  const groups = Map.groupBy(memberChanges, ({ subject, text }) => subject + text)
   return [...groups.values()].map((equalChanges) => {
     const { subject, text } = equalChanges[0]!
     const members = nameList(equalChanges.map(({ id }) => String(id)))

@@ -9,7 +9,6 @@ import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { nodeAt, nodeKind, ttlMs } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { csvField, csvLine, csvRow } from '../common/csv.ts'
 import { isRedacted } from '../common/redaction.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
@@ -53,7 +52,7 @@ export function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): 
   const columns = CSV_COLUMNS.filter((column) => column !== 'decoded' || decoded)
   const aclFieldsByRef = new Map<bigint, string>()
   const cachedAclFields = (acls: AclTable, ref: bigint): string =>
-    getOrInsert(aclFieldsByRef, ref, () => {
+    aclFieldsByRef.getOrInsertComputed(ref, () => {
       const { acl, aclRef } = nodeAclJson(acls, ref)
       return `${csvField(acl)},${csvField(aclRef, options)}`
     })

@@ -1,6 +1,5 @@
 import type { LintSnapshotResult } from '../../operations/snapshot/lint/lint.ts'
 import { bySeverity, type Finding, type Severity } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import { countOf, countText } from '../common/amounts.ts'
 import { findingsText, findingText } from '../common/findings.ts'
 import { isNote } from '../common/notes.ts'
@@ -35,7 +34,7 @@ export function snapshotLintText({ file, logs, nodes, findings, omitted }: LintS
   const notes = style.verbose ? [] : findings.filter(isNote)
   const shown = findings.filter((finding) => style.verbose || !isNote(finding)).toSorted(bySeverity)
   return [
-    ...[...groupBy(shown, groupKey).values()].map((group) => groupText(group, style)),
+    ...[...Map.groupBy(shown, groupKey).values()].map((group) => groupText(group, style)),
     findingsText(notes, style),
     ...omitted.map(({ code, count }) => `${countText(count)} more of ${code}\n`),
     `${verdict}: ${printable(file)}${replayed}, ${countOf(nodes, 'znode')}\n`,

@@ -2,7 +2,6 @@
 
 import { spawnSync } from 'node:child_process'
 import type { Stats } from 'node:fs'
-import { getOrInsert } from '../group.ts'
 
 const NOBODY = 65_534
 const TIMEOUT_MS = 10_000
@@ -18,7 +17,7 @@ const answers = new Map<string, boolean>()
 
 /** `directory` is a real path, and `stats` describe it. */
 export function canWrite(uid: number, directory: string, { dev, ino, mode, gid }: Stats): boolean {
-  return getOrInsert(answers, [uid, dev, ino, mode, gid, directory].join(), () => {
+  return answers.getOrInsertComputed([uid, dev, ino, mode, gid, directory].join(), () => {
     const args = ['-e', PROBE, directory, String(uid), ...groupsOf(uid)]
     return spawnSync(process.execPath, args, { env: {}, cwd: '/', stdio: 'ignore', timeout: TIMEOUT_MS }).status === 0
   })

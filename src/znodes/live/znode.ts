@@ -5,7 +5,6 @@ import type { AclList } from '../../formats/txnlog/types.ts'
 import type { Acl } from '../../net/client/session.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, findingFactory } from '../../support/finding.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { LOG_IN_TO_READ, ZNODE_FINDINGS } from './findings.ts'
 
 const liveFinding = findingFactory(ZNODE_FINDINGS)
@@ -26,7 +25,7 @@ export function liveAcls(): LiveAcls {
     list: (ref) => lists.get(ref),
     refs: () => lists.keys(),
     ref: (acl) =>
-      getOrInsert(refs, JSON.stringify(acl), () => {
+      refs.getOrInsertComputed(JSON.stringify(acl), () => {
         const ref = BigInt(refs.size + 1)
         const list = acl?.map(({ perms, scheme, id }) => ({ perms, scheme: Buffer.from(scheme), id: Buffer.from(id) }))
         lists.set(ref, list ?? null)

@@ -5,7 +5,6 @@ import { isFound, type LiveZnode, type ZnodeStat } from '../../change/znodes/mod
 import { record, type Tally, tally } from '../../change/znodes/tally.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { dataValue } from '../../support/data-value.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import { hasExclusiveWrite, type TreeTally, treeTally } from '../../tree/verdict/znodes.ts'
@@ -94,7 +93,7 @@ export class Differences {
         (other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(copy, other),
       )
       if (!isExclusive) continue
-      const exclusiveWrites = getOrInsert(this.exclusive, this.#members[i]!, () => ({
+      const exclusiveWrites = this.exclusive.getOrInsertComputed(this.#members[i]!, () => ({
         znodes: tally<string>(),
         root: path,
       }))

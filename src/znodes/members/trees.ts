@@ -5,7 +5,6 @@ import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
 import { record, type Tally, tally } from '../../change/znodes/tally.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
-import { getOrInsert } from '../../support/group.ts'
 import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { rateLimiter } from '../../support/rate-limit.ts'
@@ -158,7 +157,7 @@ class TreeComparer {
     const rounds = [first, second, third] as const
     const difference = confirmDifference(path, rounds, this.#comparePzxid)
     const faultyKeys = faultyMembers(rounds).map((member) => memberKey(this.#sources[member]!.member))
-    for (const key of faultyKeys) record(getOrInsert(this.#unservable, key, tally<string>), path)
+    for (const key of faultyKeys) record(this.#unservable.getOrInsertComputed(key, tally<string>), path)
 
     // A fault hides data, which makes the comparison partial. There is one exception:
     // a single member with a persistent fault differs from all others, so its hidden data is irrelevant.

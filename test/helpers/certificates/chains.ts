@@ -4,7 +4,6 @@ import { generateKeyPairSync } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { getOrInsert } from '../../../src/support/group.ts'
 import { runOpenssl } from './openssl.ts'
 
 export interface Spec {
@@ -34,7 +33,9 @@ export class Issuer implements Disposable {
 
   /** The certificates in PEM format. */
   pem(...specs: readonly Spec[]): string {
-    return specs.map((spec) => getOrInsert(this.certificates, JSON.stringify(spec), () => this.issue(spec))).join('')
+    return specs
+      .map((spec) => this.certificates.getOrInsertComputed(JSON.stringify(spec), () => this.issue(spec)))
+      .join('')
   }
 
   /** The text of a PEM key store. */

@@ -1,6 +1,5 @@
 /* The tally in plain JavaScript, for runtimes without SIMD and as the reference in tests. */
 
-import { getOrInsert } from '../../../support/group.ts'
 import { INT_BYTES, LONG_BYTES } from '../../jute/sizes.ts'
 import { SLASH } from '../../snapshot/node.ts'
 import { txnAt } from '../decode.ts'
@@ -21,7 +20,7 @@ export function plainTally({ bounds, depth }: TallyOptions): Tally {
   let lastStamp = 0
   let dataBytes = 0
 
-  const countsOfType = (type: number | null) => getOrInsert(types, type, () => ({ count: 0, bytes: 0, ops: 0 }))
+  const countsOfType = (type: number | null) => types.getOrInsertComputed(type, () => ({ count: 0, bytes: 0, ops: 0 }))
 
   function addOperation(op: SubTxn, size: number): void {
     const isKnownType = op.type === OP.error || op.body.kind !== 'unknown'

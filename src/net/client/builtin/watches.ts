@@ -1,6 +1,5 @@
 /* The watches of a session, as in ZKWatchManager: the listeners of each event, and re-registration on reconnect. */
 import { type Request, setWatches, type WatchKind } from '../../../formats/wire/requests.ts'
-import { getOrInsert } from '../../../support/group.ts'
 import type { OnEvent, WatchEvent } from '../types.ts'
 
 /** Keeps each setWatches request far below jute.maxbuffer. */
@@ -23,7 +22,7 @@ export class Watches {
   }
 
   add(kind: WatchKind, path: string, onEvent: OnEvent): void {
-    getOrInsert(this.#once[kind], path, () => []).push(onEvent)
+    this.#once[kind].getOrInsertComputed(path, () => []).push(onEvent)
   }
 
   fire(event: WatchEvent): void {

@@ -8,7 +8,6 @@ import type { MemberSpec } from '../../../config/profiles/members.ts'
 import type { SavedEnsemble } from '../../../ensemble/inventory/saved.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 
 export interface InventoryMembers {
   readonly members: readonly MemberSpec[]
@@ -60,7 +59,7 @@ function memberOf(server: InventoryServer): MemberSpec {
 }
 
 function groupsOf(servers: readonly InventoryServer[]): readonly string[] {
-  const groups = [...groupBy(servers, ({ group }) => group)].filter(([group]) => group !== null)
+  const groups = [...Map.groupBy(servers, ({ group }) => group)].filter(([group]) => group !== null)
   const weightedServers = servers.filter(({ weight }) => weight !== null)
   return [
     ...groups.map(([group, members]) => `group.${group}=${members.map(({ id }) => id).join(':')}`),

@@ -13,7 +13,7 @@ import { whyUnknown } from '../../../hosts/survey/locate.ts'
 import type { Survey } from '../../../hosts/survey/model.ts'
 import { nextStartOf } from '../../../hosts/survey/next-start.ts'
 import { containerOf } from '../../../net/platform/container.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 
 export interface JobReadiness {
   readonly job: 'status' | 'backup' | 'roll' | 'repair' | 'reconfig'
@@ -69,7 +69,7 @@ export function judgeJobs(
   const context = { hasLogin, remedies }
   return Object.entries(NEEDS).map(([job, needs]) => {
     // groupBy omits the members that lack nothing, whose key is undefined.
-    const byProblem = groupBy(members, (member) => needs.map((need) => need(member, context)).find(Boolean))
+    const byProblem = groupDefinedBy(members, (member) => needs.map((need) => need(member, context)).find(Boolean))
     const lacks = [...byProblem].map(([problem, affected]) => {
       const ids = affected.map(({ server }) => String(server.id))
       return `${nameList(ids)}: ${problem}`

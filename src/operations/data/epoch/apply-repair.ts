@@ -10,7 +10,6 @@ import { rootOf } from '../../../datadir/data-files.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { type Check, throwIfRefused } from '../../../support/change.ts'
-import { groupBy } from '../../../support/group.ts'
 import { accessChecks } from '../access-check.ts'
 import type { MemberEpochs } from './inspect.ts'
 import type { EpochWrite } from './values.ts'
@@ -26,7 +25,7 @@ export async function applyEpochRepair(
   locks: ReadonlyMap<MemberEpochs, RunLocked>,
   signal: AbortSignal,
 ) {
-  const byMember = groupBy(targets, ({ member }) => member)
+  const byMember = Map.groupBy(targets, ({ member }) => member)
   const bundles: Bundle[] = []
   for (const [member, memberTargets] of byMember) {
     const runLocked = locks.get(member)!

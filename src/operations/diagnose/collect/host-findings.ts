@@ -13,7 +13,6 @@ import { epochIn } from '../../../hosts/survey/epochs.ts'
 import { SERVER_LOG_FINDINGS } from '../../../serverlog/findings.ts'
 import { numberedName } from '../../../serverlog/member-names.ts'
 import { type Finding, findingFactory } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { Draft } from '../draft.ts'
 import { areServing } from '../live/present.ts'
@@ -102,7 +101,7 @@ export function myidOf(bundle: Bundle, member: CollectedMember): bigint | null {
 
 function duplicateIds(bundle: Bundle): readonly Finding[] {
   // A member without a valid myid forms a group of its own.
-  const byId = groupBy(bundle.members, (member) => myidOf(bundle, member) ?? member)
+  const byId = Map.groupBy(bundle.members, (member) => myidOf(bundle, member) ?? member)
   return [...byId].flatMap(([myid, duplicates]) => {
     if (duplicates.length < 2) return []
     const wrong = duplicates.filter(({ id }) => BigInt(id) !== myid)

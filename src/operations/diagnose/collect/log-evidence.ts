@@ -9,7 +9,6 @@
 import { posix } from 'node:path'
 import type { Survey } from '../../../hosts/survey/model.ts'
 import { type Section, utf8 } from '../../../net/remote/frame.ts'
-import { groupBy } from '../../../support/group.ts'
 import { type HostLog, type HostServer, overlap } from './log-ownership.ts'
 import { logNameOf } from './log-patterns.ts'
 
@@ -87,7 +86,7 @@ function logsOf(sections: readonly Output[]): readonly NamedLog[] {
     const mentions = absolute(configs.length > 0 ? configs : valuesOf(section, 'data'))
     return [{ ...identity, uid: Number(uid), isEmpty: size === '0', mentions }]
   })
-  return [...groupBy(parts, ({ name }) => name).values()].map((files) => ({
+  return [...Map.groupBy(parts, ({ name }) => name).values()].map((files) => ({
     ...files[0]!,
     ids: files.flatMap(({ ids }) => ids),
     mentions: files.flatMap(({ mentions }) => mentions),

@@ -2,7 +2,7 @@
 
 import { phraseOf } from '../../../serverlog/advice/advice.ts'
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { mayBeAtLeast, mayBeAtMost, mayBeBetween } from '../incidents/unknown-times.ts'
 import { listText, type Problem, recoveredAt } from '../problem.ts'
 
@@ -28,7 +28,9 @@ const MAX_ADDRESSES = 3
 export function clientProblems({ clients, members }: History): readonly Problem[] {
   return clients.flatMap((client) => {
     const connections = client.events.filter(({ kind }) => kind === 'client-connected')
-    const faults = groupBy(client.events, (event) => (isEcho(event, client.events) ? undefined : event.clientFault))
+    const faults = groupDefinedBy(client.events, (event) =>
+      isEcho(event, client.events) ? undefined : event.clientFault,
+    )
     const hasNonSaslFault = [...faults.keys()].some(({ code }) => code.startsWith('client.') && code !== 'client.sasl')
     return [...faults].map(([fault, events]) =>
       clientProblem(fault, events, { name: client.name, connections, hasNonSaslFault }, members),

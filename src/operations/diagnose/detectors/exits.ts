@@ -2,7 +2,6 @@
 
 import type { History, MemberEvent } from '../../../serverlog/members.ts'
 import { REMAINDER } from '../../../serverlog/unexplained.ts'
-import { groupBy } from '../../../support/group.ts'
 import { startAfterExit } from '../incidents/later-states.ts'
 import { incidentsOf } from '../incidents/recency.ts'
 import type { Problem } from '../problem.ts'
@@ -41,7 +40,7 @@ function findErrorBeforeExit({ member, run, time, line }: MemberEvent): MemberEv
 export function exits({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, states }) => {
     const exitEvents = states.filter(({ kind }) => kind === 'exited')
-    const byReason = groupBy(exitEvents, ({ advice, value: exitCode }) => advice ?? exitCode)
+    const byReason = Map.groupBy(exitEvents, ({ advice, value: exitCode }) => advice ?? exitCode)
     return [...byReason.values()]
       .flatMap((events) => incidentsOf(events, startAfterExit))
       .map((events) => exitProblem(name, events))

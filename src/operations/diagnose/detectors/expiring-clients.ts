@@ -1,7 +1,6 @@
 /* Finds in the server logs the clients that keep returning with an expired session. */
 
 import type { History, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
 import { type Problem, seriesOf } from '../problem.ts'
 
 /** Attempts within this time count as one return. */
@@ -14,7 +13,7 @@ const MAX_REPORTED_CLIENTS = 3
 /** A single expiry is routine. A client that returns with an expired session again and again has a fault of its own. */
 export function expiringClients({ events }: History): readonly Problem[] {
   const returns = events.filter(({ kind, subject }) => kind === 'session-invalid' && subject !== undefined)
-  return [...groupBy(returns, ({ subject }) => subject!.replace(/:\d+$/, ''))]
+  return [...Map.groupBy(returns, ({ subject }) => subject!.replace(/:\d+$/, ''))]
     .flatMap(([client, clientReturns]) => repeatedExpiry(client, clientReturns, events))
     .sort((a, b) => b.events.length - a.events.length)
     .slice(0, MAX_REPORTED_CLIENTS)

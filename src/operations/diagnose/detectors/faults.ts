@@ -5,7 +5,6 @@
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
 import type { Severity } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { recoveryAfter } from '../incidents/fault-recovery.ts'
 import { recoveryOfAll } from '../incidents/later-states.ts'
 import { incidentsOf } from '../incidents/recency.ts'
@@ -25,7 +24,7 @@ const BRIEF_LAG = { transactions: 1000, refusals: 2 }
 
 export function runtimeFaults(history: History): readonly Problem[] {
   const endOf = (event: MemberEvent): Recovery | undefined => endOfFault(event, history.members)
-  const eventsByFault = groupBy(withoutVague(history.events.filter(isFault)), faultKey)
+  const eventsByFault = Map.groupBy(withoutVague(history.events.filter(isFault)), faultKey)
   return [...eventsByFault.values()]
     .flatMap((events) => splitIntoIncidents(events, endOf))
     .filter((events) => !isOccasionalProbe(events))

@@ -1,14 +1,13 @@
 /* Findings for servers that use the same id. */
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
 import { restartAfter } from '../incidents/later-states.ts'
 import { listText, type Problem } from '../problem.ts'
 
 const DUPLICATE_ID = 'diagnose.duplicate-id'
 
 export function duplicateIds({ members }: History): readonly Problem[] {
-  return [...groupBy(members, ({ id, name }) => id ?? name).values()].flatMap((duplicates): Problem[] => {
+  return [...Map.groupBy(members, ({ id, name }) => id ?? name).values()].flatMap((duplicates): Problem[] => {
     const mergedEvents = duplicates.flatMap(({ events }) => events).sort((a, b) => a.order - b.order)
     const claims = mergedEvents.filter(({ kind }) => kind === 'duplicate-id')
     return duplicates.length === 1 ? claimedId(duplicates[0]!, claims) : sharedId(duplicates, claims)

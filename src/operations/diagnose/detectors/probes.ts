@@ -5,7 +5,7 @@
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
 import { PLAINTEXT_CLIENT } from '../../../serverlog/rules/runtime.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { mayBeAtLeast, mayBeAtMost } from '../incidents/unknown-times.ts'
 import { lastTime, listText, occurrences, seriesOf } from '../problem.ts'
 
@@ -35,7 +35,7 @@ const IDENTIFIED = /(?:following|observing) the leader|session 0x[1-9a-f]/
 export function markProbes({ members }: History, isComplete: (member: Member) => boolean): void {
   for (const member of members) {
     const knownProbes = member.events.filter(({ code }) => code === 'diagnose.foreign-protocol')
-    const suspects = groupBy(member.events, (event) =>
+    const suspects = groupDefinedBy(member.events, (event) =>
       isRejectedHandshake(event) || isUnparsable(event) ? `${event.code} ${event.advice?.variant}` : undefined,
     )
     for (const series of [...suspects.values()].flatMap((events) => seriesOf(events, SERIES_GAP_MS))) {

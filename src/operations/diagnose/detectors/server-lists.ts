@@ -4,7 +4,7 @@
  */
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { servingAfter } from '../incidents/later-states.ts'
 import { mayBeAtLeast, mayBeAtMost } from '../incidents/unknown-times.ts'
 import { lastTime, listText, namesOf, occurrences, type Problem } from '../problem.ts'
@@ -28,11 +28,11 @@ const LISTS_DIFFER = {
 export function unsharedPeers({ members, events }: History): readonly Problem[] {
   const peerErrors = events.filter(({ kind, peer }) => kind.startsWith('peer-') && peer !== undefined)
   const isAbsent = (peer: number): boolean => !members.some(({ id, votes }) => id === peer || votes.has(peer))
-  const disputedPeers = [...groupBy(peerErrors, ({ peer }) => peer)]
+  const disputedPeers = [...groupDefinedBy(peerErrors, ({ peer }) => peer)]
     .filter(([peer]) => isAbsent(peer))
     .map(([peer, errors]): DisputedPeer => ({ peer, errors, nonDialers: votersWithout(errors, members) }))
     .filter(({ nonDialers }) => nonDialers.length > 0)
-  const byDialers = groupBy(disputedPeers, ({ errors }) => namesOf(errors))
+  const byDialers = Map.groupBy(disputedPeers, ({ errors }) => namesOf(errors))
   return [...byDialers].map(([dialerNames, peers]) => differingLists(dialerNames, peers))
 }
 
@@ -71,7 +71,7 @@ function isVoter({ states }: Member): boolean {
 /** Members also briefly log errors about a server that joins or leaves in a membership change. */
 export function unlistedPeers({ members, events }: History): readonly Problem[] {
   const peerErrors = events.filter(({ kind }) => kind === 'unlisted-peer')
-  return [...groupBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, errors]): Problem[] => {
+  return [...groupDefinedBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, errors]): Problem[] => {
     const shown = errors.at(-1)!
     const hasJoined = members.some(
       ({ id, states }) => id === peer && states.some(({ kind, order }) => kind === 'serving' && order > shown.order),

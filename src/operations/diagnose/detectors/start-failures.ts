@@ -4,7 +4,7 @@ import { hasBehavior } from '../../../config/patch-releases.ts'
 import { nearestRelease } from '../../../config/release.ts'
 import { phraseOf } from '../../../serverlog/advice/advice.ts'
 import type { History, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { restartAfter, startAfterExit, statesAfter } from '../incidents/later-states.ts'
 import { incidentsOf } from '../incidents/recency.ts'
 import { asSecondInstance, isSecondInstance, type Problem, type Recovery } from '../problem.ts'
@@ -49,7 +49,7 @@ export const START_FAILURES: Readonly<Record<string, string>> = {
 /** Groups each member's failed starts by code, and reports each incident. `groupBy` omits the undefined key. */
 export function startFailures({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, states }) =>
-    [...groupBy(states, (event) => (event.kind === 'start-failed' ? failureCode(event) : undefined)).values()]
+    [...groupDefinedBy(states, (event) => (event.kind === 'start-failed' ? failureCode(event) : undefined)).values()]
       .flatMap((failures) => incidentsOf(failures, endOfFailure))
       .map((events) => incidentProblem(name, events)),
   )

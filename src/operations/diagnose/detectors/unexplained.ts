@@ -4,7 +4,6 @@ import { adviceFor } from '../../../serverlog/advice/index.ts'
 import type { History, MemberEvent } from '../../../serverlog/members.ts'
 import { REMAINDER } from '../../../serverlog/unexplained.ts'
 import type { Severity } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { lastTime, namesOf, occurrences, type Problem } from '../problem.ts'
 
 const MAX_ERRORS = 10
@@ -59,7 +58,7 @@ const RARE_WARNINGS: Category = {
 export function unexplained({ events }: History, quoted: ReadonlySet<MemberEvent>): readonly Problem[] {
   const groupsOf = (kind: string): readonly Group[] => {
     const unquotedEvents = events.filter((event) => event.kind === kind && !quoted.has(event))
-    return [...groupBy(unquotedEvents, (event) => `${isFromApplication(event)} ${event.subject}`).values()]
+    return [...Map.groupBy(unquotedEvents, (event) => `${isFromApplication(event)} ${event.subject}`).values()]
   }
 
   const warnings = groupsOf('unknown-warning')

@@ -1,7 +1,6 @@
 /* Drops a record that reports a failure without its reason, if a nearby record of the same log has the reason. */
 
 import type { MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
 import { mayBeBetween } from '../incidents/unknown-times.ts'
 
 /** The records of one fault are at most this far apart. */
@@ -10,7 +9,7 @@ const SAME_FAULT_MS = 60_000
 /** One fault produces several records, and only some of them include the reason. */
 export function withoutVague(events: readonly MemberEvent[]): readonly MemberEvent[] {
   const reasons = events.filter((event) => !isVague(event) && event.code !== 'diagnose.admin-port-in-use')
-  const reasonsByTopic = groupBy(reasons, topicOf)
+  const reasonsByTopic = Map.groupBy(reasons, topicOf)
   const isExplained = (event: MemberEvent): boolean => {
     const candidates = reasonsByTopic.get(topicOf(event)) ?? []
     return candidates.some((reason) => isLoggedNear(event, reason))

@@ -2,7 +2,7 @@
 
 import type { History, Member } from '../../../serverlog/members.ts'
 import type { ScannedLog } from '../../../serverlog/read.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import type { LogOrigin, ReadLogs } from './server-logs.ts'
 
 /** A shorter log with warnings is an excerpt, from which the log level cannot be inferred. */
@@ -15,7 +15,7 @@ export function mutedMembers(
   serverFiles: ReadonlySet<string>,
   origins: ReadonlyMap<string, LogOrigin>,
 ): ReadLogs['muted'] {
-  return groupBy(history.members, (member) => {
+  return groupDefinedBy(history.members, (member) => {
     // Console output without an id may belong to the server of any other log.
     const memberLogs = scanned.filter(({ file }) =>
       member.id === null ? serverFiles.has(file) : member.files.includes(file),

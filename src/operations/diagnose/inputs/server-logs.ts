@@ -5,7 +5,6 @@ import type { LogEvent, Stream } from '../../../serverlog/events.ts'
 import { type History, historyOf, type Member } from '../../../serverlog/members.ts'
 import { correctIds } from '../../../serverlog/other-id.ts'
 import type { ScannedLog } from '../../../serverlog/read.ts'
-import { groupBy } from '../../../support/group.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import { offsetName, type TimeZone } from '../../../support/time-zone.ts'
 import { markProbes } from '../detectors/probes.ts'
@@ -103,7 +102,7 @@ function routineIn(streams: readonly Stream[]): readonly RoutineRecords[] {
   const tallies = streams.flatMap(({ file, routineCounts }) =>
     [...routineCounts].map(([entry, records]) => ({ entry, file, ...records })),
   )
-  return [...groupBy(tallies, ({ entry }) => entry).values()]
+  return [...Map.groupBy(tallies, ({ entry }) => entry).values()]
     .map((group): RoutineRecords => {
       const { text, file, line } = group[0]!
       return { count: group.reduce((sum, { count }) => sum + count, 0), message: text, file, line }

@@ -5,7 +5,6 @@
 
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { parseLine } from '../../../serverlog/layout.ts'
-import { groupBy } from '../../../support/group.ts'
 import { COMPRESSED, logNameOf } from '../collect/log-patterns.ts'
 import { UNREAD } from '../collect/log-sections.ts'
 import type { FileOptions } from './files.ts'
@@ -72,7 +71,7 @@ export function oldestFirst(files: readonly LogFile[]): readonly LogFile[] {
 export function withoutCopies(files: readonly LogFile[]): LogFile[] {
   const plainSize = (file: LogFile): number => (file.isCompressed ? 0 : file.endOffset)
   const nonEmptyFiles = files.filter(({ head }) => head !== '')
-  const copiesByHead = groupBy(nonEmptyFiles, ({ head }) => head)
+  const copiesByHead = Map.groupBy(nonEmptyFiles, ({ head }) => head)
   return [...copiesByHead.values()].map((copies) =>
     copies.reduce((best, other) => (plainSize(other) > plainSize(best) ? other : best)),
   )

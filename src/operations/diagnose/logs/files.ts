@@ -8,7 +8,6 @@ import { outputStream } from '../../../net/remote/output-stream.ts'
 import { lastLines } from '../../../net/remote/run.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
-import { getOrInsert, groupBy } from '../../../support/group.ts'
 import { logNameOf } from '../collect/log-patterns.ts'
 import { type LogFile, listFiles, oldestFirst, withoutCopies } from './file-listing.ts'
 import { type DeniedSource, LineBuffer, type LogSource, type Window } from './source.ts'
@@ -53,8 +52,8 @@ export function fileSources(options: FileOptions): () => Promise<readonly LogSou
     const { nowSeconds, files } = await listFiles(options, sinceSeconds)
     listedAtSeconds = nowSeconds
     for (const log of logs.values()) log.files = []
-    for (const [name, rotations] of groupBy(files, ({ path }) => logNameOf(path))) {
-      getOrInsert(logs, name, () => new RotatedLog(name, options)).files = oldestFirst(rotations)
+    for (const [name, rotations] of Map.groupBy(files, ({ path }) => logNameOf(path))) {
+      logs.getOrInsertComputed(name, () => new RotatedLog(name, options)).files = oldestFirst(rotations)
     }
     return [...logs.values()]
   }

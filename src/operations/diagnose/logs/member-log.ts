@@ -1,6 +1,5 @@
 /* All logs of one member, as one stream of lines. They are the logs that "diagnose --collect" reads. */
 
-import { getOrInsert, groupBy } from '../../../support/group.ts'
 import { timeZoneOf } from '../../../support/time-zone.ts'
 import { certainSources } from '../collect/log-sources.ts'
 import { type SurveyedMember, zoneOf } from '../collect/member.ts'
@@ -75,7 +74,7 @@ class MergedLog implements MemberLog {
   }
 
   sourceNames(): readonly string[] {
-    const aliases = groupBy([...this.#activeSources], ({ fileId, name }) => fileId ?? name)
+    const aliases = Map.groupBy([...this.#activeSources], ({ fileId, name }) => fileId ?? name)
     return [...aliases.values()].map((sources) => (sources.find(({ isCertain }) => isCertain) ?? sources[0]!).name)
   }
 
@@ -140,8 +139,7 @@ class MergedLog implements MemberLog {
 
   #readerOf(source: LogSource): SourceReader {
     const onServerLines = () => this.#activeSources.add(source)
-    return getOrInsert(
-      this.#readers,
+    return this.#readers.getOrInsertComputed(
       source,
       () => new SourceReader(source, this.#context, this.#options, onServerLines),
     )

@@ -3,7 +3,6 @@
  * WARN qualify, so that no fault is hidden. A status query does not name its sender, so those of monitors count too.
  */
 
-import { getOrInsert } from '../../../support/group.ts'
 import type { ServerLine } from './lines.ts'
 
 /** The commands that reset statistics or can stall a server, such as srst and wchp, are not among them. */
@@ -28,7 +27,7 @@ export function withoutProbes(lines: readonly ServerLine[], ownSessions: Readonl
   const probeTimes = new Map<string, number[]>()
   for (const [i, line] of lines.entries()) {
     const address = isProbe[i] ? addressIn(line) : undefined
-    if (address !== undefined) getOrInsert(probeTimes, address, () => []).push(line.timeMs)
+    if (address !== undefined) probeTimes.getOrInsertComputed(address, () => []).push(line.timeMs)
   }
   const accompaniesProbe = (line: ServerLine): boolean => {
     if (!isNotice(line) || !CONNECTION_NOTICE.test(line.text)) return false

@@ -2,7 +2,7 @@
 
 import { LEFT_LEADER } from '../../../serverlog/departures.ts'
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { atTime, namesOf, type Problem, secondsText } from '../problem.ts'
 import { ELECTION_MS, RESTART_MS } from './waits.ts'
 
@@ -17,7 +17,7 @@ export function departedMembers(history: History): readonly Problem[] {
   )
   // If the leader's log is available, a departure counts only if the leader has seen it.
   const hasLeaderLog = members.some(isServingLeader)
-  return [...groupBy(finalDepartures, ({ peer }) => peer).values()]
+  return [...groupDefinedBy(finalDepartures, ({ peer }) => peer).values()]
     .filter((reports) => !hasLeaderLog || reports.some(isSeenByLeader))
     .map((reports) => departureProblem(reports, history))
 }

@@ -6,7 +6,7 @@
 
 import type { LeaderlessPeriod } from '../../../serverlog/leaderless.ts'
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { servingAfter } from '../incidents/later-states.ts'
 import { incidentsOf } from '../incidents/recency.ts'
 import { lastOfEachMember, lastTime, namesOf, type Problem, recoveredAt } from '../problem.ts'
@@ -55,7 +55,7 @@ export function missingPeers(
 function errorsByPeer(peerErrors: readonly MemberEvent[]): readonly (readonly MemberEvent[])[] {
   const hasPeerIds = peerErrors.some(({ kind, peer }) => kind === 'peer-unresolved' && peer !== undefined)
   const errors = hasPeerIds ? peerErrors.filter(({ peer }) => peer !== undefined) : peerErrors
-  return [...groupBy(errors, ({ peer }) => peer ?? 'unnamed').values()]
+  return [...Map.groupBy(errors, ({ peer }) => peer ?? 'unnamed').values()]
 }
 
 /** While there is a leader, a missing peer is a warning, or only a note if its absence is in doubt. */
@@ -115,7 +115,7 @@ function outagePeerErrors(member: Member, peerErrors: readonly MemberEvent[]): r
     const isPastOutage = end?.kind === 'serving' && end.time - first!.time >= ELECTION_MS
     if (!isPastOutage) return []
     const errorsInWait = memberErrors.filter(({ order }) => order > first!.order && order < end.order)
-    const persistentSeries = [...groupBy(errorsInWait, ({ peer }) => peer).values()].filter(
+    const persistentSeries = [...groupDefinedBy(errorsInWait, ({ peer }) => peer).values()].filter(
       (events) => lastTime(events) - first!.time >= ELECTION_MS,
     )
     const lostSeveralPeers = hasServed && persistentSeries.length >= 2

@@ -4,7 +4,6 @@
  */
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
 import { statesAfter } from '../incidents/later-states.ts'
 import { ELECTION_MS, waitsOf } from './waits.ts'
 
@@ -40,7 +39,7 @@ export function activityOfPeer({ members }: History, { peer }: MemberEvent): Pee
 
 /** The errors about one peer after which it is not known to have returned, in the order of the history. */
 export function openErrorsAmong(errors: readonly MemberEvent[], activity: PeerActivity): readonly MemberEvent[] {
-  const errorsByMember = [...groupBy(errors, ({ member }) => member).values()]
+  const errorsByMember = [...Map.groupBy(errors, ({ member }) => member).values()]
   const currentErrors = errorsByMember.filter((memberErrors) => !isOutdated(memberErrors.at(-1)!)).flat()
   return currentErrors.filter((error) => !hasReturnedAfter(error, activity)).sort((a, b) => a.order - b.order)
 }

@@ -1,7 +1,6 @@
 /* Findings for a quorum port that is blocked while the election port is open. */
 
 import type { History, MemberEvent } from '../../../serverlog/members.ts'
-import { groupBy } from '../../../support/group.ts'
 import { nextLastingService, recoveryOfAll, servingAfter } from '../incidents/later-states.ts'
 import { incidentsOf } from '../incidents/recency.ts'
 import { mayBeAtMost } from '../incidents/unknown-times.ts'
@@ -40,7 +39,7 @@ function persistentJoinFailures(events: readonly MemberEvent[]): readonly Member
     .filter(({ kind, subject }) => kind === 'join-failed' && subject)
     .filter(({ text, member }) => RETRIES_EXHAUSTED.test(text) || member.states.length === 0)
   // An outage is identified by the service that ends it or, if none does, by its member.
-  const byOutage = groupBy(attempts, (event) => nextLastingService(event) ?? event.member)
+  const byOutage = Map.groupBy(attempts, (event) => nextLastingService(event) ?? event.member)
   return [...byOutage.values()]
     .filter(isPersistent)
     .flat()

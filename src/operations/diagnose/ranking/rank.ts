@@ -6,7 +6,7 @@
  */
 
 import { SEVERITIES, type Severity } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { hasStopped } from '../incidents/recency.ts'
 import { lastTime, occurrences, type Problem } from '../problem.ts'
 import { canCause } from './causality.ts'
@@ -49,7 +49,7 @@ export function rank(problems: readonly Problem[], endOf: (problem: Problem) => 
     roots.set(effect, root)
   }
 
-  const families = [...groupBy(byDepth, (problem) => roots.get(problem)).values()]
+  const families = [...groupDefinedBy(byDepth, (problem) => roots.get(problem)).values()]
   const incidents = families.map((family) => incidentOf(family, endOf(family[0]!)))
   assignRecency(incidents)
   return incidents.sort(likeliestFirst).flatMap(({ family, severityIndex, state }) =>

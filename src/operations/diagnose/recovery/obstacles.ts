@@ -1,7 +1,7 @@
 /* The faults of a member that only a person can remove, before it is repaired or started. Pure. */
 
 import { forbidsStop } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
 import { isBareEnd, isSymptom } from '../finding-roles.ts'
 import { commandOn, type Evidence, hasHostAccess, isPod, type MemberFacts } from './evidence.ts'
@@ -88,7 +88,7 @@ export function obstaclesOf(member: MemberFacts, evidence: Evidence): readonly S
   const obstacles = faults.filter(
     (fault) => !correctedFaults.includes(fault) && needsPerson(fault, member, evidence) && !isGone(fault, member),
   )
-  return [...groupBy(obstacles, (fault) => faultKey(fault, obstacles)).values()].flatMap((group) => {
+  return [...groupDefinedBy(obstacles, (fault) => faultKey(fault, obstacles)).values()].flatMap((group) => {
     const clearestFault = group.find(({ source }) => source === 'host' || source === 'lint') ?? group[0]!
     const removal = remedyStep(asOwnFault(clearestFault, member))
     return [...purgeSteps(clearestFault, member, evidence), resolving(removal, [...group, ...edits])]

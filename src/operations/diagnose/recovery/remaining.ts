@@ -1,6 +1,6 @@
 /* The steps for the present faults that no repair, start or restart removes. Pure. */
 
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
 import { isSymptom } from '../finding-roles.ts'
 import { listText } from '../problem.ts'
@@ -11,7 +11,7 @@ export const LOST_DATA = /^health\.(?:zxid-back|tree-shrank)|^diagnose\.client-a
 /** Faults with the same remedy share a step, unless each names a peer. The likely `cause` also gets its inquiry. */
 export function remedySteps(faults: readonly Draft[], cause: Draft | undefined): readonly Step[] {
   const keyOf = (fault: Draft): unknown => (isSymptom(fault) ? fault : `${fault.code} ${fault.remedy}`)
-  return [...groupBy(faults, keyOf).values()].flatMap((group) => {
+  return [...groupDefinedBy(faults, keyOf).values()].flatMap((group) => {
     const fault = group[0]!
     const step = sharedRemedyStep(fault, group)
     return fault === cause && showsMore(fault) ? [step, readingStep(fault)] : [step]

@@ -16,7 +16,6 @@ import { memberKey } from '../../../ensemble/overview.ts'
 import { readConnections } from '../../../net/observe/connections.ts'
 import { refuseKeeper } from '../../../net/observe/keeper.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
 
 export interface ConnectionsOptions {
@@ -119,7 +118,7 @@ type Limits = ReadonlyMap<string, number | null>
 
 /** Groups connections by address, sorted by number of connections, descending. */
 export function clientsOf(memberConnections: readonly MemberConnection[], limits: Limits): readonly Client[] {
-  const byAddress = groupBy(memberConnections, ({ connection }) => connection.address)
+  const byAddress = Map.groupBy(memberConnections, ({ connection }) => connection.address)
   return [...byAddress]
     .map(([address, clientConnections]) => summarizeClient(address, clientConnections, limits))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
@@ -146,7 +145,7 @@ function summarizeClient(address: string, clientConnections: readonly MemberConn
 
 /** The limit applies separately to each client port of each member. */
 function connectionsByPort(clientConnections: readonly MemberConnection[], limits: Limits): readonly ClientAt[] {
-  const byPort = groupBy(clientConnections, ({ member, connection }) => `${member} ${connection.secure}`)
+  const byPort = Map.groupBy(clientConnections, ({ member, connection }) => `${member} ${connection.secure}`)
   return [...byPort.values()]
     .map((portConnections): ClientAt => {
       const { member, connection } = portConnections[0]!

@@ -6,7 +6,6 @@ import type { Side } from '../../../config/security/certificate.ts'
 import { ownHost } from '../../../config/security/peer.ts'
 import type { MemberStore } from '../../../config/security/store.ts'
 import type { Caller } from '../../../config/security/verifiers.ts'
-import { groupBy } from '../../../support/group.ts'
 import type { ProbedPort } from './check.ts'
 import type { GivenStore } from './given-files.ts'
 import type { MemberFiles, UnreadMember } from './sources.ts'
@@ -125,7 +124,7 @@ export function byCertificate(
   const occurrences = foundChains.flatMap((foundChain) =>
     foundChain.chain.map((certificate) => ({ certificate, foundChain })),
   )
-  const groups = groupBy(
+  const groups = Map.groupBy(
     occurrences,
     ({ certificate, foundChain }) => `${foundChain.member} ${certificate.fingerprint256}`,
   )

@@ -17,7 +17,6 @@ import {
 } from '../../../config/security/verifiers.ts'
 import { hostKind } from '../../../config/topology.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { type CertificateCheckInput, type FoundChain, isQuorum } from './found-chains.ts'
 import { chainFinding, finding } from './report.ts'
 
@@ -60,7 +59,7 @@ export function rejections(input: CertificateCheckInput, foundChains: readonly F
   const candidates = foundChains.flatMap((foundChain) =>
     [...rejectionsOf(input, foundChain)].map((rejection) => ({ rejection, leaf: foundChain.chain[0]!.fingerprint256 })),
   )
-  const groups = groupBy(candidates, ({ rejection, leaf }) => `${rejection.code} ${rejection.member} ${leaf}`)
+  const groups = Map.groupBy(candidates, ({ rejection, leaf }) => `${rejection.code} ${rejection.member} ${leaf}`)
   return [...groups.values()].map((group) => group.map(({ rejection }) => rejection).sort(bySeverity)[0]!)
 }
 

@@ -9,7 +9,6 @@ import type { Target } from '../../../ensemble/inventory/target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { certificatesIn } from '../../../ensemble/security/caller.ts'
 import { servedChain } from '../../../net/served-chain.ts'
-import { groupBy } from '../../../support/group.ts'
 import { CALLER } from './found-chains.ts'
 import { type TlsPort, tlsPorts } from './sources.ts'
 
@@ -60,7 +59,10 @@ export async function clientCertificates(
 
 /** Merges the occurrences of each certificate of a member into one entry. */
 function mergeDuplicates(validities: readonly CertificateValidity[]): readonly CertificateValidity[] {
-  const groups = groupBy(validities, ({ member, subject, fromMs, toMs }) => `${member} ${subject} ${fromMs} ${toMs}`)
+  const groups = Map.groupBy(
+    validities,
+    ({ member, subject, fromMs, toMs }) => `${member} ${subject} ${fromMs} ${toMs}`,
+  )
   const locationsOf = (group: typeof validities) => [...new Set(group.map(({ where }) => where))]
   return [...groups.values()].map((group) => ({ ...group[0]!, where: locationsOf(group).join(', ') }))
 }

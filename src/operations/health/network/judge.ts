@@ -22,7 +22,6 @@ import {
   type ProbedLink,
 } from '../../../ensemble/network/model.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { networkFinding } from './findings.ts'
 
 export interface LinkEvaluation {
@@ -43,7 +42,7 @@ export function judgeLinks(
 
   // Identical faults from different source hosts share one finding.
   const faults = judgedLinks.filter(({ verdict }) => verdict === 'fault')
-  const groups = groupBy(faults, (link) =>
+  const groups = Map.groupBy(faults, (link) =>
     [link.to, link.port, link.host, link.number, link.outcome, link.from === HERE].join(' '),
   )
   return {

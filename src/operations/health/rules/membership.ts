@@ -3,7 +3,7 @@
 import { differingLists } from '../../../ensemble/overview.ts'
 import { type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { listGroups } from '../../../net/observe/server-lists.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
 import { ensembleNeed, inEnsemble, knownIds, knownRoles, memberNeed, reportedByAny } from '../coverage.ts'
 import { whyUnreported } from '../gaps.ts'
@@ -19,7 +19,7 @@ const RECONFIG_GRACE_MS = 60_000
 function groupByConfiguration(members: readonly ObservedMember[]): readonly (readonly ObservedMember[])[] {
   const byList = listGroups(members).map((group) => group.members)
   if (byList.length > 1) return byList
-  const byVersion = groupBy(members, ({ answer }) =>
+  const byVersion = groupDefinedBy(members, ({ answer }) =>
     answer?.membership?.from === 'conf' ? String(answer.membership.version) : undefined,
   )
   return [...byVersion.values()].sort((a, b) => b.length - a.length)
@@ -54,7 +54,7 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
     needs: knownIds,
     *check({ members }) {
       // A standalone server has no id and reports 0.
-      const groups = groupBy(members, ({ answer }) =>
+      const groups = groupDefinedBy(members, ({ answer }) =>
         answer?.id == null || answer.state === 'standalone' ? undefined : String(answer.id),
       )
       for (const [id, duplicates] of groups) {

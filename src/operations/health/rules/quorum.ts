@@ -18,7 +18,7 @@ import { splitOffText } from '../../../ensemble/split-off.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
 import { SET_ASIDE } from '../../../support/advice.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { allOf, ensembleNeed, hasLeader, knownRoles, knownVoters, noNeed } from '../coverage.ts'
 import { type Issue, idsOf, memberRule, namesOf, type Rule, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
@@ -186,7 +186,7 @@ export const QUORUM_RULES: readonly Rule[] = [
     expectedInMaintenance: false,
     *check({ members }) {
       // Responses with the same id, epoch and membership come from one server, which health.same-id reports.
-      const servers = groupBy(members, (member) => {
+      const servers = groupDefinedBy(members, (member) => {
         if (stateOf(member) !== 'leading') return undefined
         const { zxid, membership } = member.answer!
         return `${member.answer!.id ?? memberKey(member)} ${epochOf(zxid ?? 0n)} ${membership?.text}`

@@ -2,7 +2,6 @@
 
 import { memberKey } from '../../../ensemble/overview.ts'
 import { type MissingData, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
-import { groupBy } from '../../../support/group.ts'
 import { settingAdvice } from '../../../support/setup-gaps.ts'
 import { allOf, ensembleNeed, hostChecks, noNeed } from '../coverage.ts'
 import { idsOf, isSustained, memberRule, namesOf, type Rule, rule } from '../rule.ts'
@@ -76,7 +75,7 @@ export const VISIBILITY_RULES: readonly Rule[] = [
     needs: noNeed,
     *check({ members }) {
       const gaps = members.flatMap((member) => missingDataOf(member).map((data) => ({ ...data, member })))
-      for (const group of groupBy(gaps, ({ what, setting }) => `${what} ${setting}`).values()) {
+      for (const group of Map.groupBy(gaps, ({ what, setting }) => `${what} ${setting}`).values()) {
         const { why, setting, remedy } = group[0]!
         const affectedMembers = group.map(({ member }) => member)
         yield {

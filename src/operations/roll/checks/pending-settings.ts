@@ -14,7 +14,6 @@ import { addressChanges } from '../../../ensemble/preflight/server-lists.ts'
 import { isUnknownStart, predatesConfig } from '../../../hosts/survey/next-start.ts'
 import { nullUnlessFatal } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { rollFinding } from '../findings.ts'
 import { releaseFor, type Surveys } from '../members/member-facts.ts'
 import { reportedProperties } from '../members/runtime.ts'
@@ -35,7 +34,7 @@ export async function pendingSettings(
 ): Promise<readonly Finding[]> {
   const results = await Promise.all(members.map((member) => pendingOnMember(member, surveys, env)))
   const affectedMembers = results.filter((result) => result !== undefined)
-  const groups = groupBy(affectedMembers, ({ settings }) => JSON.stringify(settings))
+  const groups = Map.groupBy(affectedMembers, ({ settings }) => JSON.stringify(settings))
   return [...groups.values()].map(pendingFinding)
 }
 

@@ -9,13 +9,13 @@ import {
   warningsOf,
 } from '../../../ensemble/preflight/answer.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import { clauseList, PASSED_NOTE, reasonText, uncheckedNote } from '../../../support/plan-phrases.ts'
 import { rollFinding } from '../findings.ts'
 
 /** Notes for the plan on which checks ran and which did not. */
 export function preflightNotes(answers: readonly Answer[]): readonly string[] {
-  const questions = [...groupBy(answers, ({ question }) => question)]
+  const questions = [...Map.groupBy(answers, ({ question }) => question)]
   const notes: string[] = []
 
   const passedTexts: string[] = []
@@ -29,7 +29,7 @@ export function preflightNotes(answers: readonly Answer[]): readonly string[] {
   if (passedTexts.length > 0) notes.push(`${PASSED_NOTE}${clauseList(passedTexts)}`)
 
   // A question without an unknown answer has no reason, so groupBy leaves it out.
-  const uncheckedByReason = groupBy(questions, ([, itsAnswers]) => unknownText(itsAnswers) || undefined)
+  const uncheckedByReason = groupDefinedBy(questions, ([, itsAnswers]) => unknownText(itsAnswers) || undefined)
   for (const [reason, group] of uncheckedByReason) {
     const clauses = group.map(([question]) => QUESTIONS[question])
     notes.push(uncheckedNote(`whether ${clauseList(clauses)}`, reason))

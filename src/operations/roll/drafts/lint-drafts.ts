@@ -8,7 +8,6 @@ import type { Verdict } from '../../../config/verdict/verdict.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
 import type { Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { allVerdicts } from '../../config/lint.ts'
 import { ruleFindings } from '../../config/lint-findings.ts'
 import { rollFinding } from '../findings.ts'
@@ -76,7 +75,7 @@ async function lintOldAndNew(files: readonly LoadedDraft[], env: RollEnv): Promi
   const oldFindings: Finding[] = []
   const newFindings: Finding[] = []
   let firstRejection: Refusal | null = null
-  for (const group of groupBy(files, ({ release }) => release.name).values()) {
+  for (const group of Map.groupBy(files, ({ release }) => release.name).values()) {
     const { release } = group[0]!
     const oldFiles = group.map((file) => file.before)
     const newFiles = group.map((file) => file.after)
@@ -139,7 +138,7 @@ function findingsNotIn(
     JSON.stringify([code, severity, member, key, editedKeys.has(key) ? message : ''])
   const otherIdentities = new Set(others.map(identity))
   const remainingFindings = findings.filter((finding) => !otherIdentities.has(identity(finding)))
-  return [...groupBy(remainingFindings, ({ code, message }) => `${code} ${message}`).values()].map((group) => {
+  return [...Map.groupBy(remainingFindings, ({ code, message }) => `${code} ${message}`).values()].map((group) => {
     const first = group[0]!
     const members = group.map(({ member }) => member).join(', ')
     return group.length === 1 ? first : { ...first, message: `${first.message} (servers ${members})` }

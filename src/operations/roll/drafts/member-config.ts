@@ -12,7 +12,6 @@ import { putFile } from '../../../io/replace-file.ts'
 import { serverFiles } from '../../../sandbox/files.ts'
 import { NEEDS_HOSTS } from '../../../support/advice.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { getOrInsert } from '../../../support/group.ts'
 import { LIMITS, readBounded } from '../../../support/limits.ts'
 import { realPathForWrite } from '../../../support/owner/control.ts'
 import { call } from '../../../support/shell-words.ts'
@@ -39,7 +38,7 @@ export async function configOf(member: RollMember, env: RollEnv): Promise<Member
   const { found, actions } = env
   const server = found.target.servers.find(({ id }) => id === member.id)
   const sandboxServer = actions.sandbox?.servers.find(({ id }) => id === member.id)
-  const pathsById = getOrInsert(configPathsByRoll, actions, () => new Map<number, string>())
+  const pathsById = configPathsByRoll.getOrInsertComputed(actions, () => new Map<number, string>())
   const sandboxFile = sandboxServer === undefined ? undefined : serverFiles(actions.sandbox!, sandboxServer).config
   const configuredFile = server?.config ?? sandboxFile
   const file = configuredFile ?? pathsById.get(member.id) ?? (await discoverConfigPath(member, env))

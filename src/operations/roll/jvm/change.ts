@@ -11,7 +11,6 @@ import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { isObstacle } from '../../../hosts/launcher/launcher.ts'
 import { DeniedRead } from '../../../hosts/launcher/read-text.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
-import { groupBy } from '../../../support/group.ts'
 import { adviceToApply } from '../containers/advice.ts'
 import { rollFinding } from '../findings.ts'
 import { accessAdvice } from '../members/host-access.ts'
@@ -30,7 +29,7 @@ export async function planFlagChange(
 ): Promise<FlagChange> {
   const changes = await Promise.all(env.members.map((member) => memberChange(member, requestFor(member.id), env)))
   // A finding that several members share is reported once.
-  const findingsByMessage = groupBy(
+  const findingsByMessage = Map.groupBy(
     changes.flatMap((change) => change.findings),
     ({ message }) => message,
   )

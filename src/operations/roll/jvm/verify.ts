@@ -5,7 +5,6 @@ import type { RollMember } from '../../../change/restart/view.ts'
 import { nameList } from '../../../ensemble/network/model.ts'
 import { flagText, isEmpty, unmetFlags, valuesIn, type WantedFlags } from '../../../hosts/launcher/flags.ts'
 import type { Check } from '../../../support/change.ts'
-import { groupBy } from '../../../support/group.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import type { RollEnv } from '../work.ts'
 import type { FlagDraft } from './saved.ts'
@@ -33,7 +32,7 @@ export async function flagChecks(
       drafts.filter(({ id }) => id === member.id).map((draft) => flagCheck(member, draft, env)),
     ),
   )
-  return [...groupBy(results, ({ ok, detail }) => `${ok} ${detail}`).values()].map((group) => {
+  return [...Map.groupBy(results, ({ ok, detail }) => `${ok} ${detail}`).values()].map((group) => {
     const { id: _id, detail, ...outcome } = group[0]!
     return { check: 'JVM flags', ...outcome, detail: `${nameList(group.map(({ id }) => String(id)))}: ${detail}` }
   })

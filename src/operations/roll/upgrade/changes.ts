@@ -5,7 +5,6 @@ import { type Release, releaseOf } from '../../../config/release.ts'
 import { changesBetween } from '../../../config/upgrade/changes.ts'
 import { JAAS_FILE } from '../../../config/upgrade/settings.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { rollFinding } from '../findings.ts'
 import type { MemberRuntime } from '../members/runtime.ts'
@@ -34,7 +33,7 @@ export function upgradeChanges(runtimes: readonly Runtime[], to: Release): reado
       .filter(({ key }) => key !== undefined || releaseOf(runtime.member.version ?? '') !== undefined)
       .map((finding) => ({ ...runtime, finding: softenIfAssumed(finding, runtime) })),
   )
-  const groups = groupBy(changes, ({ finding }) => finding.severity + finding.message)
+  const groups = Map.groupBy(changes, ({ finding }) => finding.severity + finding.message)
   const findings = [...groups.values()].map((group) => findingForMembers(group[0]!.finding, group))
   return [...findings, ...uncheckedCompressionFindings(runtimes, to)]
 }

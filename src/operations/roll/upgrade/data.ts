@@ -9,7 +9,7 @@ import { serverFiles } from '../../../sandbox/files.ts'
 import { onMemberHost } from '../../../support/advice.ts'
 import { refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
+import { groupDefinedBy } from '../../../support/group.ts'
 import type { Progress } from '../../../support/progress.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { rollFinding } from '../findings.ts'
@@ -55,7 +55,7 @@ function remoteDataFinding(
   { actions, found: { target } }: RollEnv,
 ): Finding {
   const namesOf = (subset: readonly RollMember[]): string => nameList(subset.map(({ id }) => String(id)))
-  const membersByCommand = groupBy(members, (member) => {
+  const membersByCommand = groupDefinedBy(members, (member) => {
     const { dataDir, dataLogDir, config } = actions.executor(actionMember(member), 'restart').values
     return doctorCommand({ dir: dataDir, logDir: dataLogDir, config }, to)
   })

@@ -9,7 +9,6 @@ import { counterOf, epochOf, follows } from '../../../formats/zxid.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { groupBy } from '../../../support/group.ts'
 import type { ReplayProof } from '../../../tree/replay.ts'
 import { mismatchText } from './proof.ts'
 
@@ -44,7 +43,7 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
 
 /** The replay and the logs can each report the gap before one transaction. The narrowest range is what the tree lacks. */
 function withoutRepeatedGaps(risks: readonly RestoreRisk[]): readonly RestoreRisk[] {
-  const groups = groupBy(risks, (candidate) => candidate.missing?.before ?? candidate)
+  const groups = Map.groupBy(risks, (candidate) => candidate.missing?.before ?? candidate)
   return [...groups.values()].map((group) => group.reduce((a, b) => (b.missing!.after > a.missing!.after ? b : a)))
 }
 

@@ -5,7 +5,6 @@
  */
 
 import type { LostRange } from '../../../formats/snapshot/salvage/node-survey.ts'
-import { getOrInsert } from '../../../support/group.ts'
 import type { TreeKernel } from '../../../tree/kernel/tree-kernel.ts'
 import { NO_ROW } from '../../../tree/kernel/tree-kernel.ts'
 import { rowOf } from '../../../tree/tree.ts'
@@ -26,7 +25,7 @@ export function missingRows({ restored }: OlderReplay, { survey }: Intact, seen:
     const range = isParentIntactOrRoot ? rangeByOpenRow.get(parent) : rangeByLostRow.get(parent)
     if (range === undefined) continue
     rangeByLostRow.set(row, range)
-    getOrInsert(rows, range, () => []).push(row)
+    rows.getOrInsertComputed(range, () => []).push(row)
   }
   return rows
 }

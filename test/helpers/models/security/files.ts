@@ -2,7 +2,6 @@
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { getOrInsert } from '../../../../src/support/group.ts'
 import { runOpenssl } from '../../certificates/openssl.ts'
 import { CA_CONFIG } from '../../certificates/quorum-tls.ts'
 import { type Combination, SOUND } from './combination.ts'
@@ -124,7 +123,7 @@ export class CombinationFiles {
   }
 
   private issue(key: string, subject: string, signer: string, extensions: string, end = '-days 400'): string {
-    return getOrInsert(this.cache, [key, signer, extensions, end].join(), () => {
+    return this.cache.getOrInsertComputed([key, signer, extensions, end].join(), () => {
       this.key(key)
       if (signer !== 'self') this.put('signer.pem', this.authority(signer))
       const by = signer === 'self' ? `-selfsign -keyfile ${key}.key` : `-cert signer.pem -keyfile ${signer}.key`
@@ -137,7 +136,7 @@ export class CombinationFiles {
   }
 
   private key(name: string): string {
-    return getOrInsert(this.cache, name, () => {
+    return this.cache.getOrInsertComputed(name, () => {
       const pair =
         name === 'rsa'
           ? generateKeyPairSync('rsa', { modulusLength: 2048 })

@@ -6,7 +6,6 @@
 import { join, posix } from 'node:path'
 import type { NewMember } from '../../../../config/profiles/members.ts'
 import { isLocalHost } from '../../../../hosts/member-host.ts'
-import { groupBy } from '../../../../support/group.ts'
 import { commandOn, scriptCommand } from '../../install-command.ts'
 import type { NewFile } from '../files.ts'
 import { type BackupTarget, repositoryOf } from './backup-jobs.ts'
@@ -48,7 +47,7 @@ export function jobSteps(
   const pendingJobs = jobsIn(files).filter(
     ({ name }) => isPending(name) || isPending(name.replace(/timer$/, 'service')),
   )
-  const byDirectory = groupBy(pendingJobs, ({ name }) => posix.dirname(name))
+  const byDirectory = Map.groupBy(pendingJobs, ({ name }) => posix.dirname(name))
 
   return [
     ...members.flatMap((member) => memberSteps(member, byDirectory.get(String(member.id)) ?? [], output)),
