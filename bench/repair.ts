@@ -55,7 +55,7 @@ export async function* repair(_root: string, { megabytes }: BenchOptions): Async
   )
   const reset = (): void => void run(`${stop}; rm -rf copy ${dataDir}; cp -al damaged ${dataDir}; sync`)
   reset()
-  const flags = '--server 3.9 --remedy log.truncate'
+  const flags = '--zookeeper 3.9 --remedy log.truncate'
   const [consent] = /--accept-loss --confirm \S+/.exec(
     run(`: >sent; zkops data repair ${config} ${flags} --dry-run || :`),
   )!

@@ -230,21 +230,6 @@ export const OTHER_FINDINGS = {
     source: "Administrator's Guide: Encryption, Authentication, Authorization Options",
   },
   // No check reports these two. They are released, so `explain` and `--ignore` accept them.
-  'config.session-timeout-cut': {
-    summary: 'Clients get shorter session timeouts than they request.',
-    cause:
-      'maxSessionTimeout (default: 20 ticks) is below the timeout that a client requests. The timeout is reduced silently.',
-    evidence: 'Both values.',
-    remedy: 'Raise maxSessionTimeout on every member.',
-    source: 'ZooKeeperServer.processConnectRequest',
-  },
-  'config.versions-differ': {
-    summary: 'Members run different releases.',
-    cause: 'An upgrade is unfinished.',
-    evidence: 'The release of each member.',
-    remedy: 'Finish the upgrade.',
-    source: 'zkops help roll',
-  },
 } satisfies FindingCatalogue
 
 /** All findings about configuration files. */

@@ -14,7 +14,6 @@ test.each([
   ['health:check', 'a:2181,b:2181 --quiet', 'Unexpected argument: a:2181,b:2181', 'a:2181,b:2181'],
   ['health:check', '--quiet [::1]:2181', 'Unexpected argument: [::1]:2181', '[::1]:2181'],
   ['health:check', 'zk1', 'Unexpected argument: zk1', 'zk1'],
-  ['health:check', '--server zk1:2181', '--server: Expected an integer but received: zk1:2181', 'zk1:2181'],
   ['health:check', '-server 10.0.0.1', 'Nonexistent flag: -server', '10.0.0.1'],
   ['ensemble:status', '--server=zk1:2181', 'Nonexistent flag: --server=zk1:2181', 'zk1:2181'],
   ['znode:ls', 'zk1:2181', 'invalid znode path "zk1:2181": must start with "/"', 'zk1:2181'],
@@ -29,7 +28,7 @@ test.each([
   ['health:check', '--timeout zk1:2181', 'invalid duration "zk1:2181"'],
   ['ensemble:status', '--server 2', 'Nonexistent flag: --server'],
   ['config:joiner', '--server zk4:2888', 'invalid server "zk4:2888"'],
-  ['data:repair', 'dir --server 3.99', 'unknown release 3.99'],
+  ['data:repair', 'dir --zookeeper 3.99', 'unknown release 3.99'],
 ])('%s %s does not suggest --connect', (id, line, message) => {
   expect(connectHint(message, line.split(' '), USAGES[id])).toBeUndefined()
 })

@@ -69,7 +69,7 @@ describe.each(['3.11', '4.0.1'])('the unknown release %s', (release) => {
   test('is read as 3.10, with a note', async () => {
     const lint = await json('config', 'lint', config(), '--zookeeper', release)
     expect([lint.result.zookeeper, lint.codes[0]]).toEqual(['3.10', 'config.newer-release'])
-    const doctor = await json('data', 'doctor', DATA, '--server', release)
+    const doctor = await json('data', 'doctor', DATA, '--zookeeper', release)
     expect([doctor.result.prediction.outcome, doctor.result.prediction.server, doctor.codes[0]]).toEqual([
       'serves',
       '3.10',
@@ -97,7 +97,7 @@ describe.each(['3.11', '4.0.1'])('the unknown release %s', (release) => {
       ['config', 'generate', '--profile', 'dev', ...SERVER, '--output', output, '--zookeeper', release],
       ['config', 'generate', '--profile', 'dev', '--inventory', inventory, '--output', output],
       ['config', 'convert', config(), '--output', output, '--zookeeper', release],
-      ['data', 'repair', DATA, '--server', release, '--dry-run'],
+      ['data', 'repair', DATA, '--zookeeper', release, '--dry-run'],
       ['sandbox', 'install', release],
     ]) {
       const { exitCode, stderr } = await zkops(args)

@@ -34,7 +34,7 @@ const LOGIN = '--auth-user super --password-file super.password'
 const HEALTH_CHECK = 'health check --state "$(mktemp -d)/state.json"'
 
 function restartsOf(layout: Layout, id: number): readonly Question[] {
-  const flags = `${isSingle(layout) ? '--accept downtime' : `--servers ${id}`} --dry-run`
+  const flags = `${isSingle(layout) ? '--accept downtime' : `--member ${id}`} --dry-run`
   const canEnable = layout.topology === 'standalone' && layout.zookeeper !== '3.4'
   return [
     ['restart', `roll restart ${flags}`],

@@ -45,7 +45,7 @@ async function rollOf(world: World, change: Extract<Change, { members: unknown }
     ...(change.kind === 'roll config' ? [`--set ${setting}`] : []),
     // A member that cannot return would otherwise be awaited for minutes.
     `--wait ${world.hidden === undefined ? 80 : 60}s`,
-    ...(change.members === 'all' ? [] : [`--servers ${ids.join(',')}`]),
+    ...(change.members === 'all' ? [] : [`--member ${ids.join(',')}`]),
   ]
   return {
     topic: 'roll',

@@ -265,7 +265,7 @@ test.runIf(canMount)('the doctor recognizes two mounts of one directory', async 
   cpSync(EMPTY_SNAPSHOT, join(member.logDir, 'version-2/snapshot.0'))
   writeFileSync(join(member.logDir, 'myid'), '1')
   const setup = `mount --bind ${member.logDir} ${member.dataDir}`
-  const { stdout } = await runConfined(member, 'rw', setup, 'data doctor --member 1 --server 3.9')
+  const { stdout } = await runConfined(member, 'rw', setup, 'data doctor --member 1 --zookeeper 3.9')
   expect(stdout).toContain('two mounts of the same directory')
 })
 

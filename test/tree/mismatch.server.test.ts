@@ -81,7 +81,7 @@ test.runIf(FULL).each(CHARSETS)(
     expect(proof.checked).toBeGreaterThan(50)
     expect(tree.kernel.charset()).toBe(known)
     const predicted = async () =>
-      JSON.parse((await zkops(['data', 'doctor', dataDir, '--log-dir', logDir, '--server', '3.8', '--json'])).stdout)
+      JSON.parse((await zkops(['data', 'doctor', dataDir, '--log-dir', logDir, '--zookeeper', '3.8', '--json'])).stdout)
     expect((await predicted()).prediction).toMatchObject({ digestMatches: true })
     // another start writes a snapshot that is not fuzzy, with the digest of that charset
     await ensemble.start()

@@ -27,7 +27,7 @@ const hasHostLogin = ({ found }: RestartEnv): boolean => found.target.hostCreden
 
 export function lockCheck({ problem }: HeldLock): Check {
   const detail = problem === undefined ? `${LOCK_PATH} was held` : `only the local lock was held: ${problem}`
-  return { check: 'nobody else could change the ensemble', ok: problem === undefined ? true : null, detail }
+  return { check: 'ensemble lock', ok: problem === undefined ? true : null, detail }
 }
 
 /**

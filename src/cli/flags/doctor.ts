@@ -12,7 +12,6 @@ export const DOCTOR_INPUT_ARG = Args.string({
 export const DOCTOR = {
   zookeeper: zookeeperRelease({
     summary: 'ZooKeeper release or release line (default: inferred from the files).',
-    aliases: ['server'],
   }),
   role: Flags.option({
     summary: 'Server role (default: inferred from zoo.cfg, epoch files and zxids).',

@@ -23,7 +23,6 @@ export const HEALTH = {
   member: Flags.integer({
     summary: 'Id of the only member to check, as in a liveness or readiness probe.',
     helpValue: '<id>',
-    aliases: ['server'],
     min: 0,
   }),
   local: Flags.boolean({

@@ -62,11 +62,5 @@ export async function reconfigOptions(
   }
 }
 
-/** An abort changes no member and never prompts. It accepts --execute because scripts pass that to every change. */
-export const ABORT = {
-  ...LIVE,
-  journal: JOURNAL,
-  execute: Flags.boolean({
-    summary: 'Accepted for compatibility with scripts; this command never asks for confirmation.',
-  }),
-}
+/** An abort changes no member and never prompts. */
+export const ABORT = { ...LIVE, journal: JOURNAL }

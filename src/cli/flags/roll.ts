@@ -38,7 +38,6 @@ export const ROLL = {
   member: Flags.string({
     summary: 'Ids or hosts of the members to restart (default: all).',
     helpValue: '<ids>',
-    aliases: ['servers'],
     multiple: true,
     ...ROLL_GROUP,
   }),

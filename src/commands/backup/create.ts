@@ -44,7 +44,6 @@ export default class BackupCreate extends ZkopsCommand {
     member: Flags.integer({
       summary: 'Id of the member to back up (default: the one in --connect, one that serves, or the newest).',
       helpValue: '<id>',
-      aliases: ['server'],
       min: 0,
     }),
     admin: Flags.string({ summary: 'AdminServer to take a snapshot from.', helpValue: '<host:port>' }),

@@ -101,5 +101,5 @@ async function checkKept(catalog: Catalog): Promise<Check> {
   const detail = missingObject
     ? `${missingObject.key} is missing; run "zkops backup verify"`
     : `the ${plural(objects.length, 'remaining object')} exist; their content was ${LIMITS.notChecked}`
-  return { check: 'the window', ok: missingObject === undefined, detail }
+  return { check: 'retention window', ok: missingObject === undefined, detail }
 }

@@ -41,7 +41,7 @@ export function planFmt(paths: readonly string[]): PlannedFiles {
   const apply = async () => {
     for (const [i, draft] of drafts.entries()) await writeDraft({ ...draft, before: draft.properties.bytes }, i)
     const detail = `${drafts.length} files read back with the same keys and values`
-    const verified = [{ check: 'meaning', ok: drafts.every(hasSameSettings), detail }]
+    const verified = [{ check: 'settings', ok: drafts.every(hasSameSettings), detail }]
     return { stepsDone: drafts.length, verified, journal: null, undo }
   }
   const outputs = drafts.map(({ file, bytes }) => ({ path: file, bytes: bytes.length }))

@@ -23,7 +23,7 @@ export function accessChecks(location: DataLocation, lastZxid: bigint): readonly
   const [obstacles] = obstaclesAt(location, lastZxid)
   const fault = obstacles.find(({ effect }) => effect !== 'risk')
   if (fault === undefined) return warningChecks(obstacleFindings(obstacles, 'the server', () => undefined))
-  return [{ check: 'the next start', ok: false, detail: `the server ${fault.problem}; ${next}` }]
+  return [{ check: 'next startup', ok: false, detail: `the server ${fault.problem}; ${next}` }]
 }
 
 /** These describe the intended result of a repair, or a loss that has its own check. */

@@ -63,5 +63,10 @@ export async function deleteFiles(
   }
   const anchorExists = snapshotsIn(listDirectory(location.snapshots), true).some(({ file }) => file === anchor.file)
   const detail = `${basename(anchor.file)} and the logs after it were read in full before the purge and still exist`
-  return { stepsDone: done, verified: [{ check: 'the window', ok: anchorExists, detail }], journal: null, undo: null }
+  return {
+    stepsDone: done,
+    verified: [{ check: 'retention window', ok: anchorExists, detail }],
+    journal: null,
+    undo: null,
+  }
 }

@@ -63,7 +63,7 @@ export async function planMemberPurge(
     const detail = `${anchor} and the logs after it were read in full before the purge`
     return {
       stepsDone: targets.length,
-      verified: [{ check: 'the window', ok: true, detail }],
+      verified: [{ check: 'retention window', ok: true, detail }],
       journal: null,
       undo: null,
     }

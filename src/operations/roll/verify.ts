@@ -32,7 +32,7 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
 
   const restartedMembers = view.members.filter(({ id }) => restartedIds.includes(id))
   checks.push({
-    check: 'each has a new process',
+    check: 'members restarted',
     ok: restartedMembers.length === restartedIds.length,
     detail: restartOrderText(rolled, steps.length),
   })

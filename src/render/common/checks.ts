@@ -14,20 +14,6 @@ import { findingsText } from './findings.ts'
 import { countsText } from './setup-gaps.ts'
 import { printable, type Style } from './style.ts'
 
-/** Check names in the JSON output must not change. Text output replaces these names with standard terms. */
-const CHECK_LABELS: ReadonlyMap<string, string> = new Map([
-  ['the next start', 'next startup'],
-  ['what it drops', 'data loss at startup'],
-  ['the window', 'retention window'],
-  ['the release', 'release'],
-  ['meaning', 'settings'],
-  ['proved complete', 'complete'],
-  ['each has a new process', 'members restarted'],
-  ['nobody else could change the ensemble', 'ensemble lock'],
-  ['members speak plain with each other', 'quorum traffic is plaintext'],
-  ['members speak TLS with each other, and refuse plain', 'quorum traffic uses TLS only'],
-])
-
 /** Formats the checks after a change: failed checks, then skipped ones, then a count of the rest. */
 export function checksText(verified: readonly Check[], style: Style): string {
   if (style.verbose) return checkListText(verified, style)
@@ -85,7 +71,7 @@ function isOnlyCounted({ check, ok, detail }: Check): boolean {
 function checkLine({ check, ok, detail }: Check, style: Style): string {
   if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`
   const outcome = outcomeLabel(ok, style)
-  const label = CHECK_LABELS.get(check) ?? withoutLabels(check, style)
+  const label = withoutLabels(check, style)
   const name = detail.startsWith(`${label}: `) ? '' : `${label}: `
   return `${outcome}: ${name}${printable(withoutLabels(detail, style))}\n`
 }

@@ -18,11 +18,6 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
     remedy: 'Save and review a new plan.',
   },
   // No check reports this. It is released, so `explain` accepts it.
-  'refused.below-two': {
-    summary: 'The change would leave fewer than two voters.',
-    cause: 'The leader rejects that unless it has standaloneEnabled=false.',
-    remedy: 'Set it with "reconfig enable".',
-  },
   'refused.config-read-only': {
     summary: 'The server cannot write to its configuration directory.',
     cause: 'A server stores each membership change next to zoo.cfg, and otherwise forgets it at its next restart.',

@@ -147,7 +147,7 @@ describe('a repair changes the named directory and no other', { tags: ['slow'] }
     FAULTS['empty last log']({ root: named, dataDir: named, dataLogDir: named })
     for (const directory of [named, ...neighbours]) backdate(directory)
     const before = neighbours.map(contents)
-    const args = [named, '--server', '3.8.0', '--json']
+    const args = [named, '--zookeeper', '3.8.0', '--json']
     const predict = async (): Promise<string> =>
       JSON.parse((await zkops(['data', 'doctor', ...args])).stdout).prediction.outcome
     expect(await predict()).toBe('refuses')

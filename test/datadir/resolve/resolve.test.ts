@@ -214,7 +214,7 @@ describe('role and release', () => {
     expect(await doctor(volume.root)).toMatchObject({
       prediction: { server: '3.9.2', outcome: 'refuses' },
       alternatives: [{ outcome: 'serves' }, { outcome: 'refuses', servers: ['3.9.0', '3.9.1', '3.9.2'] }],
-      unknowns: [{ flag: '--server' }],
+      unknowns: [{ flag: '--zookeeper' }],
       remedies: [{ code: 'log.empty' }],
     })
     expect(isHealthyResult(await doctor(volume.root, { server: '3.9.5' }))).toBe(true)
@@ -223,7 +223,7 @@ describe('role and release', () => {
   test('no change is proposed for directories that are healthy under 3.4', { tags: ['slow'] }, async () => {
     const volume = createVolume(JOINED, join(FIXTURES, '3.4.14/ensemble/server.1'))
     FAULTS['no snapshot'](volume)
-    const asks = { unknowns: [{ flag: '--server' }], remedies: [] }
+    const asks = { unknowns: [{ flag: '--zookeeper' }], remedies: [] }
     expect(await doctor(volume.root)).toMatchObject(asks)
     expect((await doctor(volume.root, { server: '3.8' })).remedies[0]).toMatchObject({ code: 'data.seed' })
     const { dataDir, dataLogDir } = createVolume(SPLIT, join(FIXTURES, '3.4.14/ensemble/server.1'))

@@ -27,7 +27,9 @@ test.runIf(FULL).each(scenarioReleases(['3.4', '3.5', '3.6', '3.7', '3.8', '3.9'
     log.zero(from, from + 512)
     await ensemble.start(id)
 
-    expect(await succeed('data', 'doctor', config, '--server', zookeeper, '--check-history')).toContain('log.end-mark')
+    expect(await succeed('data', 'doctor', config, '--zookeeper', zookeeper, '--check-history')).toContain(
+      'log.end-mark',
+    )
     await succeed('data', 'purge', config, '--keep', '1', '--dry-run')
     await succeed('epoch', 'check', config)
     expect(await succeed('snapshot', 'cat', config, '/n39')).toContain('value')

@@ -72,7 +72,7 @@ test.each([['3.9', '3.9.7'] as const, ...(FULL ? [['3.4', '3.4.14'] as const] : 
     const others = ensemble.status.servers.filter(({ id }) => id !== follower.id)
     const connect = others.map(({ clientPort }) => `127.0.0.1:${clientPort}`)
     const config = join(dirname(follower.dataDir), 'zoo.cfg')
-    const place = [follower.dataDir, '--log-dir', follower.logDir, '--server', line]
+    const place = [follower.dataDir, '--log-dir', follower.logDir, '--zookeeper', line]
     // 3.4 keeps no configuration in its data
     const named = line === '3.4' ? [...place, '--config', config] : place
     const files = () => [readdirSync(logs), readdirSync(join(follower.dataDir, 'version-2'))]
@@ -126,7 +126,7 @@ test.runIf(FULL)(
     const ensemble = shared
     await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '40'])
     const { follower, logs } = await damagedFollower(ensemble)
-    const place = [follower.dataDir, '--log-dir', follower.logDir, '--server', '3.9']
+    const place = [follower.dataDir, '--log-dir', follower.logDir, '--zookeeper', '3.9']
     const doctor = JSON.parse((await zkops(['data', 'doctor', ...place, '--json'])).stdout)
     expect([doctor.prediction.outcome, doctor.remedies[0].code]).toEqual(['refuses', 'data.resync'])
     const repair = ['data', 'repair', ...place, '--remedy', 'data.resync', '--execute', '--json']

@@ -32,7 +32,7 @@ async function stopFollower(ensemble: TestEnsemble, zookeeper: string) {
   return {
     config,
     repair: (...flags: string[]) =>
-      zkops(['data', 'repair', config, '--server', zookeeper, '--connect', connect, '--execute', ...flags]),
+      zkops(['data', 'repair', config, '--zookeeper', zookeeper, '--connect', connect, '--execute', ...flags]),
     check: () => zkops(['epoch', 'check', ...servers.map((one) => one.config)]),
     write: (file: string, text: string) => writeFileSync(join(dataDir, 'version-2', file), text),
     copyForeignSnapshot: () => copyFileSync(join(source, name), join(dataDir, 'version-2', name)),

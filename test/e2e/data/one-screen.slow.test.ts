@@ -31,6 +31,6 @@ test.each([
 test('the doctor shows a note that is the reason for a refused start', async () => {
   const directory = writeMember(join(cwd, 'empty-log'), { logs: [writes(0, 1, 3)] })
   writeFileSync(join(directory, 'version-2/log.4'), '')
-  const { stdout } = await zkops(['data', 'doctor', directory, '--server', '3.8'])
+  const { stdout } = await zkops(['data', 'doctor', directory, '--zookeeper', '3.8'])
   expect(stdout).toMatch(/^the server refuses to start$.* log\.empty: /ms)
 })

@@ -29,7 +29,7 @@ const flipMark = (dir: string) => {
   const log = new DamagedDirectory(dir).log()
   log.flip(log.record(5).end - 1)
 }
-const repair = (dir: string) => ['data', 'repair', dir, '--server', '3.8', '--execute']
+const repair = (dir: string) => ['data', 'repair', dir, '--zookeeper', '3.8', '--execute']
 
 const CASES: Readonly<Record<string, Case>> = {
   'data repair: mend': { prepare: flipMark, args: repair },

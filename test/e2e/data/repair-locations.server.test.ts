@@ -42,7 +42,7 @@ async function json(args: readonly string[]) {
   return { exitCode, stderr, json: JSON.parse(stdout) }
 }
 
-const repair = (dir: string) => json(['data', 'repair', dir, '--server', '3.8', '--execute'])
+const repair = (dir: string) => json(['data', 'repair', dir, '--zookeeper', '3.8', '--execute'])
 const undo = (dir: string) => json(['data', 'undo', dir, '--execute'])
 
 /** Repaired, served from 0x73 on, and taken back. */
@@ -104,7 +104,7 @@ describe.skipIf(!mayMount)('with mounts', () => {
     const fill = (): void => {
       while (statfsSync(dir).ffree > free) mkdtempSync(join(dir, 'filler'))
     }
-    const doctor = () => json(['data', 'doctor', dir, '--server', '3.8'])
+    const doctor = () => json(['data', 'doctor', dir, '--zookeeper', '3.8'])
     fill()
     const [{ command, why }] = (await doctor()).json.remedies
     expect([command, why]).toEqual([`zkops data purge ${dir} --keep 3`, expect.stringMatching(/^frees 3 inodes,/)])
@@ -156,7 +156,7 @@ describe.skipIf(!mayMount)('with mounts', () => {
     await mounted(dir, 'size=4m')
     cpSync(from, dir, { recursive: true, preserveTimestamps: true })
     const look = async () => {
-      const flags = ['--server', '3.8', '--jvm-flag', '-Dzookeeper.extendedTypesEnabled=true']
+      const flags = ['--zookeeper', '3.8', '--jvm-flag', '-Dzookeeper.extendedTypesEnabled=true']
       const { exitCode, json: said } = await json(['data', 'doctor', dir, ...flags])
       return [exitCode, said.findings.some(({ code }: { code: string }) => code === 'data.disk-full')]
     }
@@ -219,7 +219,7 @@ test.skipIf(!isRoot)('another user: changes nothing and reports why', async () =
   const nobody = ['--reuid', '65534', '--regid', '65534', '--clear-groups', process.execPath, BIN]
   const { exitCode, stdout, stderr } = await run(
     'setpriv',
-    [...nobody, 'data', 'repair', dir, '--server', '3.8', '--execute', '--json'],
+    [...nobody, 'data', 'repair', dir, '--zookeeper', '3.8', '--execute', '--json'],
     { env: { HOME: root } },
   )
   // the service's user has to be the one that repairs
@@ -228,7 +228,7 @@ test.skipIf(!isRoot)('another user: changes nothing and reports why', async () =
   // where everybody may write, files would change hands
   for (const place of [dir, join(dir, 'version-2')]) chmodSync(place, 0o777)
   const states = fileStates(join(dir, 'version-2'))
-  const said = await run('setpriv', [...nobody, 'data', 'repair', dir, '--server', '3.8', '--execute', '--json'], {
+  const said = await run('setpriv', [...nobody, 'data', 'repair', dir, '--zookeeper', '3.8', '--execute', '--json'], {
     env: { HOME: root },
   })
   expect([said.exitCode, JSON.parse(said.stdout).refused?.code], said.stdout).toEqual([5, 'refused.other-user'])

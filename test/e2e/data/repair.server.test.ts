@@ -114,7 +114,9 @@ async function repair(version: string, kind: Kind, n: number, seen: Set<string>)
   }
   // The renamed log is no longer replayed. The repair reports its records, and names the remedy that removes them.
   const remaining =
-    what === FOREIGN_LOG ? [{ check: 'what it drops', detail: expect.stringMatching(/next: zkops data repair /) }] : []
+    what === FOREIGN_LOG
+      ? [{ check: 'data loss at startup', detail: expect.stringMatching(/next: zkops data repair /) }]
+      : []
   expect(done.exitCode, `${one.name}: ${JSON.stringify(done.json)} ${done.stderr}`).toBe(remaining.length)
   expect(isChange(done.json), JSON.stringify(isChange.errors)).toBe(true)
   expect(
@@ -198,7 +200,7 @@ test('at most one of several concurrent repairs is applied', async () => {
   const log = new DamagedDirectory(dir).log()
   log.flip(log.record(5).end - 1)
   const before = fileStates(dir)
-  const command = `zkops data repair ${quoted(dir)} --server 3.8 --execute --json`
+  const command = `zkops data repair ${quoted(dir)} --zookeeper 3.8 --execute --json`
   const both = await Promise.all([paste(command), paste(command), paste(command)])
   const codes = both.map(
     ({ exitCode, json }) => `${exitCode} ${json.error?.code ?? json.refused?.code ?? json.outcome}`,
@@ -219,7 +221,7 @@ test('at most one of several concurrent repairs is applied', async () => {
 test('an undo is refused once a server has run', async () => {
   const dir = copyMerged('3.8.6/standalone', join(root, 'ran'))
   writeFileSync(join(dir, 'version-2/log.f0'), '')
-  const done = await paste(`zkops data repair ${quoted(dir)} --server 3.8 --execute --json`)
+  const done = await paste(`zkops data repair ${quoted(dir)} --zookeeper 3.8 --execute --json`)
   expect(done.exitCode, done.stderr).toBe(0)
   await startAll('3.8.6', [{ name: 'ran', role: 'standalone', dataDir: dir, logDir: dir, flags: [] }])
   const before = fileStates(dir)

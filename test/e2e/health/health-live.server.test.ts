@@ -123,7 +123,7 @@ test.runIf(FULL)('a follower hangs (SIGSTOP): it is down, and no further failure
   const { exitCode, stdout } = await text('--connect', at(other), '--format', 'nagios')
   expect(exitCode).toBe(2)
   expect(stdout).toMatch(/^ZOOKEEPER CRITICAL: 2 of 3 voters synced; can lose 0; leader \d .* \| 'voters'=3;/)
-  const probe = await health(['--connect', at(other), '--server', String(other)])
+  const probe = await health(['--connect', at(other), '--member', String(other)])
   expect(probe).toMatchObject({ exitCode: 0, status: 'ok' })
   await ensemble.resume(follower)
   await healthUntil(['--connect', at(1)], ({ status }) => status === 'ok')

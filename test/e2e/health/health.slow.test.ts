@@ -59,7 +59,7 @@ test('the JSON output matches the schemas', async () => {
     ['health-check', ['health', 'check', '--connect', connect, '--json']],
     ['health-check', ['health', 'check', '--connect', '127.0.0.1:1', '--json', '--state', file('down.json')]],
     ['health-check', ['health', 'check', '--connect', connect, '--format', 'json']],
-    ['health-check', ['health', 'check', '--connect', connect, '--server', '3', '--json']],
+    ['health-check', ['health', 'check', '--connect', connect, '--member', '3', '--json']],
     ['ensemble-status', ['ensemble', 'status', '--connect', connect, '--json']],
     [
       'health-silence',
@@ -99,8 +99,8 @@ test('a dead address that belongs to no member is not called a member', async ()
   expect([codes, result.quorum!.serving]).toEqual([['health.members-differ'], 3])
 })
 
-test('--server reports a server that is down although its id cannot be confirmed', async () => {
-  const { exitCode, status, codes, result } = await health(['--connect', '127.0.0.1:1', '--server', '3'])
+test('--member reports a server that is down although its id cannot be confirmed', async () => {
+  const { exitCode, status, codes, result } = await health(['--connect', '127.0.0.1:1', '--member', '3'])
   expect({ exitCode, status, codes }).toEqual({
     exitCode: 4,
     status: 'critical',
@@ -190,7 +190,7 @@ describe('Nagios', () => {
     expect(warned.stdout).toMatch(
       /^ZOOKEEPER WARNING: .* - server 1: the response to this check took \d+(\.\d+)? ms \| /,
     )
-    const one = await check('--format=nagios', '--server', '3')
+    const one = await check('--format=nagios', '--member', '3')
     expect(one.exitCode).toBe(0)
     expect(one.stdout).toMatch(/^ZOOKEEPER OK: server 3 is following \| 'up_3'=1;/)
   })
@@ -221,7 +221,7 @@ describe('Nagios', () => {
   test.each([
     [['--format', 'nagios', '--no-such-flag']],
     [['--format=nagios', '--warn', 'nothing=1']],
-    [['--format', 'nagios', '--server', '99']],
+    [['--format', 'nagios', '--member', '99']],
     [['--format', 'nagios', '--config', 'no/such/zoo.cfg']],
   ])('%j is UNKNOWN, exit 3, on stdout', async (args) => {
     const { exitCode, stdout } = await check(...args)

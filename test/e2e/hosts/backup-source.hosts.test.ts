@@ -15,6 +15,6 @@ describeOnHosts('a backup of an ensemble', () => {
 
     expect(await zkops('backup create --repo any')).not.toContain('not serving')
     expect(await zkops('snapshot ls any /')).toContain('late')
-    expect(await zkops('backup create --repo first --server 1')).toContain('server 1 is not serving')
+    expect(await zkops('backup create --repo first --member 1')).toContain('server 1 is not serving')
   })
 })

@@ -231,7 +231,7 @@ for (const deployment of DEPLOYMENTS.filter(({ sample }) => FULL || sample.lengt
     })
 
     test.runIf(deployment.leaderServes === false)('a check of the leader alone is OK', async () => {
-      const { stdout } = await ensemble.zkops(`health check --server ${await leader()} --json`)
+      const { stdout } = await ensemble.zkops(`health check --member ${await leader()} --json`)
       const { members, findings } = JSON.parse(stdout)
       expect(members).toMatchObject([{ state: 'leading' }])
       expect(findings).not.toContainEqual(expect.objectContaining({ code: 'health.not-serving' }))

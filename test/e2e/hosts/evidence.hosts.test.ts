@@ -70,7 +70,7 @@ describeWithImages('evidence about a server on ext4', () => {
   }
   async function expectDoctors(expected: object, caller?: Caller): Promise<void> {
     for (const input of [DATA_DIR, `--member 1 ${INVENTORY}`])
-      expect(await zkops(`data doctor ${input} --server 3.8`, caller), input).toMatchObject(expected)
+      expect(await zkops(`data doctor ${input} --zookeeper 3.8`, caller), input).toMatchObject(expected)
   }
   const lint = (caller?: Caller) => zkops(`config lint ${CONFIG} --check-files`, caller)
   const collect = () => zkops(`diagnose --collect ${INVENTORY}`)
@@ -178,7 +178,7 @@ describeWithImages('evidence about a server on ext4', () => {
     await host.must(`printf 'dataDir=/srv/old\ndataLogDir=/srv/old-logs\n' >>${CONFIG}`)
     expect(await withServer(host, 0, `zkops znode create /stale ${WRITE}`)).toBe(true)
     await expectDoctors({ exitCode: 0, faults: [] })
-    await host.must(`zkops backup create --repo /srv/repository --server 1 ${INVENTORY}`)
+    await host.must(`zkops backup create --repo /srv/repository --member 1 ${INVENTORY}`)
     expect(await host.must('zkops snapshot ls /srv/repository /')).toContain('own')
     await inventory(`dataDir: ${DATA_DIR}, config: ${CONFIG}`)
     expect((await zkops(`data doctor --member 1 ${INVENTORY}`)).error.message).toContain('but /srv/old in')

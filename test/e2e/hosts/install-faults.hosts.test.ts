@@ -61,7 +61,7 @@ describeInFull('--install', () => {
 
     for (const text of [STAGE, START]) {
       await killedAfter(add, text)
-      await type('zkops reconfig abort --execute')
+      await type('zkops reconfig abort')
       expect(await zk2.must('pgrep java; systemctl is-enabled zookeeper | grep -x enabled; :')).toBe('')
       expect(await servers()).toEqual(['1=zk1'])
     }
@@ -94,7 +94,7 @@ describeInFull('--install', () => {
     expect([await value(), await starts(1)]).toEqual(['bad', 1])
     for (const text of [STOP, PUT]) await killedAfter(restore, text)
     await killedAfter(abort, '^revert 2')
-    await type(`zkops ${abort} --execute`)
+    await type(`zkops ${abort}`)
     expect(await value()).toBe('bad')
     for (const text of [PUT, START]) await killedAfter(restore, text)
     const restored = await type(`zkops ${restore} --execute`)

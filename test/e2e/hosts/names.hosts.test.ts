@@ -74,7 +74,7 @@ describeOnHosts('a roll beside another ensemble', () => {
     await ensemble.stop(1)
     await ensemble.serving(2, 3)
     await ensemble.host(1).must(TO_STAGING)
-    expect(await run('roll restart --servers 1 --execute', 5)).toContain('refused.membership')
+    expect(await run('roll restart --member 1 --execute', 5)).toContain('refused.membership')
     expect(await ensemble.mode(1)).toBeUndefined()
   })
 
@@ -87,7 +87,7 @@ describeOnHosts('a roll beside another ensemble', () => {
     await ensemble.serving()
     const id = (await ensemble.leader()) === 2 ? 3 : 2
     await ensemble.host(id).write('/root/patch', script)
-    const text = await run(`roll restart --servers ${id} --exec 'ssh {host} sudo sh /root/patch' --execute`, 0)
+    const text = await run(`roll restart --member ${id} --exec 'ssh {host} sudo sh /root/patch' --execute`, 0)
     expect(text).toMatch(/^done: 1 step\nverified: \d+ checks passed \(/m)
     expect(await ensemble.starts(id)).toBe(2)
   })

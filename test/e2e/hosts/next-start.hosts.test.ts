@@ -45,7 +45,7 @@ describeOnHosts('a static ensemble', () => {
 
   test.runIf(FULL)('explains a failed start long before the wait times out', async () => {
     const id = await follower()
-    const roll = `roll restart --servers ${id} --wait 1h --execute`
+    const roll = `roll restart --member ${id} --wait 1h --execute`
     await ensemble.host(id).must(`echo SERVER_JVMFLAGS=-Xmx4gb >${JAVA_ENV}`)
     expect(await run(ensemble, roll, 5)).toContain('--accept config.jvm-flag-invalid\n  (refused.config)')
     await ensemble.host(id).must(`echo SERVER_JVMFLAGS=-XX:+NoSuchOption >${JAVA_ENV}`)
@@ -71,10 +71,10 @@ describeOnHosts('a static ensemble', () => {
     const other = ensemble.ids.find((one) => one !== id && one !== leader)
     await ensemble.host(id).must(`sed -i s/=zk${other}:2888/=zk${other}:2889/ ${CONFIG}`)
     expect(await run(ensemble, 'roll restart --dry-run', 5)).toContain('--accept membership')
-    const text = await run(ensemble, `roll restart --servers ${id} --accept membership --execute`, 1)
+    const text = await run(ensemble, `roll restart --member ${id} --accept membership --execute`, 1)
     expect(text).toContain(`server ${id} has a different server list`)
     await ensemble.host(id).must(`sed -i s/:2889/:2888/ ${CONFIG}`)
-    await run(ensemble, `roll restart --servers ${id} --execute`, 0)
+    await run(ensemble, `roll restart --member ${id} --execute`, 0)
   })
 
   test.runIf(FULL)('lets a new host take over the id of a dead member', async () => {

@@ -95,7 +95,7 @@ describeOnHosts('changes and checks under network faults', () => {
   test('the leader is not restarted if the followers cannot reach their quorum ports', async () => {
     const [leader, a, b] = await roles()
     await ensemble.host(a).block({ from: ensemble.host(b), ports: [2888] })
-    const text = await refused(`roll restart --servers ${leader}`)
+    const text = await refused(`roll restart --member ${leader}`)
     expect(text).toContain(`server ${b} cannot reach the quorum port zk${a}:2888: timed out`)
     expect(text).toContain('--accept blocked-path\n  (refused.blocked-path)')
   })
@@ -123,7 +123,7 @@ describeOnHosts('changes and checks under network faults', () => {
 
   test.runIf(FULL)('a path that is blocked during a roll stops it before the next restart', async () => {
     const [leader, a, b] = await roles()
-    const roll = ensemble.spawn(`roll restart --servers ${a},${leader} --settle 10s --execute`)
+    const roll = ensemble.spawn(`roll restart --member ${a},${leader} --settle 10s --execute`)
     await roll.printed(/is back after/)
     const heal = await ensemble.host(a).block({ from: ensemble.host(b), ports: [2888] })
     const stopped = await roll.result
@@ -137,7 +137,7 @@ describeOnHosts('changes and checks under network faults', () => {
   test.runIf(FULL)('an operator who is cut off learns that the state is unknown', async () => {
     const [, a] = await roles()
     const cut = 'sudo nft add rule inet faults input iifname eth0 drop'
-    const roll = ensemble.spawn(`roll restart --servers ${a} --exec '${cut}' --wait 8s --execute`)
+    const roll = ensemble.spawn(`roll restart --member ${a} --exec '${cut}' --wait 8s --execute`)
     await roll.printed(/Plan:/)
     await expect
       .poll(() => ensemble.operator.must('nft list chain inet faults input'), { timeout: 120_000 })

@@ -31,8 +31,8 @@ describeOnHosts('the preflight', () => {
     expect(await run('health check --only next-start', 1)).toContain('is full')
     // The election after a restart of the leader would need the full disk.
     const [leader, follower] = (await ensemble.leader()) === 2 ? [2, 3] : [3, 2]
-    await run(`roll restart --servers ${follower} --dry-run`, 0)
-    await run(`roll restart --servers ${leader} --dry-run`, 5)
+    await run(`roll restart --member ${follower} --dry-run`, 0)
+    await run(`roll restart --member ${leader} --dry-run`, 5)
     await run('roll restart --accept disk --dry-run', 0)
     await host.must(`rm ${data}/filler`)
   })

@@ -44,7 +44,7 @@ describeInFull('probes', () => {
         Promise.all([1, 2, 3].map((id) => ensemble.host(id).block({ from: ensemble.host(4), ports: [port] })))
       await block(2888)
       await run('health network', 0)
-      await run('roll restart --servers 4 --settle 1ms --execute', 0)
+      await run('roll restart --member 4 --settle 1ms --execute', 0)
       await block(2191)
       expect(await run('health network', 1)).toContain('server 4 cannot reach the observer-master port zk1:2191')
     })
@@ -52,7 +52,7 @@ describeInFull('probes', () => {
     test('a member relays the handshake if the operator cannot reach the election ports', async () => {
       for (const id of ensemble.ids) await ensemble.host(id).block({ from: ensemble.operator, ports: [2888, 3888] })
       await loadCertificate(ensemble.host(3), authority, 'no serverAuth')
-      expect(await run('roll restart --servers 1 --dry-run', 5)).toContain(
+      expect(await run('roll restart --member 1 --dry-run', 5)).toContain(
         'server 3 presents a certificate that lacks the key usage serverAuth',
       )
     })

@@ -110,7 +110,7 @@ describeOnHosts("the server's user and disks", () => {
 
   const serves = (uid: number): Promise<boolean> =>
     withServer(host, uid, `zkops znode set /value-4 new --execute ${CONNECT}`)
-  const doctor = `zkops data doctor --config ${CONFIG} --server 3.8 --json`
+  const doctor = `zkops data doctor --config ${CONFIG} --zookeeper 3.8 --json`
 
   /** A login that cannot read a file is given the command that can. */
   async function reportForLogin() {
@@ -180,7 +180,7 @@ describeOnHosts("the server's user and disks", () => {
     await installServer(host, 'standalone')
     await host.must(`cp -a /srv/standalone ${DATA_DIR}`)
     for (const name of ['an empty log', 'a nearly full disk']) await FAULTS[name]!.apply(host, SERVICE_UID)
-    const { exitCode, stdout } = await runAs(host, 'owner', `zkops data repair ${CONFIG} --server 3.8 --execute`)
+    const { exitCode, stdout } = await runAs(host, 'owner', `zkops data repair ${CONFIG} --zookeeper 3.8 --execute`)
     expect([exitCode, await serves(SERVICE_UID)], stdout).toEqual([1, false])
     expect(stdout).toMatch(/No space left on device; next: (zkops data purge|du) /)
   })

@@ -23,7 +23,7 @@ describeInFull('a unit at its start limit', () => {
     await ensemble.host(1).must('for _ in 1 2 3; do systemctl restart zookeeper; done')
     await ensemble.serving()
     const { stdout, stderr } = await ensemble.zkops(
-      'roll config --set clientPortAddress=192.0.2.77 --servers 1 --wait 40s --execute',
+      'roll config --set clientPortAddress=192.0.2.77 --member 1 --wait 40s --execute',
     )
     expect(stdout + stderr).toMatch(/Rolled\s+back/)
     expect(await ensemble.log(1)).toContain('Start request repeated too quickly')

@@ -28,7 +28,7 @@ test.runIf(FULL).each([0, 3])('a broken TLS port is refused or rolled back (%i m
     execute(deployment, `zkops roll config --settle 200ms --accept downtime --set ${flags}`, exitCode)
   for (const { id, host } of deployment.members) {
     const { verified } = await set(
-      `secureClientPort=${secureClientPort} --set secureClientPortAddress=${host} --servers ${id}`,
+      `secureClientPort=${secureClientPort} --set secureClientPortAddress=${host} --member ${id}`,
       0,
     )
     expect(verified).toContainEqual(passed('the client ports work'))

@@ -83,12 +83,12 @@ full.each(['static', 'wildcard', 'weighted', 'loopback-clients'] as const)(
     await execute(deployment, commandIn(degraded.refused.why))
 
     deployment.writeInventory({ servers, restart: 'false' })
-    const stopped = await execute(deployment, `zkops roll config --servers ${id} --set maxClientCnxns=70`, 6)
+    const stopped = await execute(deployment, `zkops roll config --member ${id} --set maxClientCnxns=70`, 6)
     deployment.writeInventory({ servers })
     const resumed = await execute(deployment, commandIn(stopped.stopped.hint))
     await execute(deployment, resumed.undo)
 
-    const failed = await execute(deployment, `${BAD_SETTING.replace('20s', '5s')} --servers ${id} --no-rollback`, 6)
+    const failed = await execute(deployment, `${BAD_SETTING.replace('20s', '5s')} --member ${id} --no-rollback`, 6)
     expect(await deployment.mode(id)).toBeUndefined()
     await execute(deployment, commandIn(failed.stopped.hint))
     expect(files(deployment)).toEqual(before)

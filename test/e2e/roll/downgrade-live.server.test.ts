@@ -83,7 +83,7 @@ test.runIf(FULL).each([...PAIRS, ['3.9.7', '3.9.5']])(
     const follower = await writtenFollower(ensemble)
     const leader = await idOfState(ensemble, 'leading')
     const accept = from.slice(0, 4) === to.slice(0, 4) ? [] : ['--accept', 'downgrade']
-    const first = await roll(ensemble, ['upgrade', '--to', to, '--servers', `${follower}`, ...accept, ...EXECUTE])
+    const first = await roll(ensemble, ['upgrade', '--to', to, '--member', `${follower}`, ...accept, ...EXECUTE])
     expect([first.exitCode, first.result.outcome], first.text).toEqual([0, 'done'])
     // A snapshot from the leader would hide what the member has read from its own files.
     const log = readFileSync(ensemble.status.servers[follower - 1]!.logFile, 'utf8')
@@ -122,5 +122,5 @@ test.runIf(FULL)('the printed undo of an upgrade goes back', async () => {
   const { result } = await roll(ensemble, ['upgrade', '--to', '3.9.7', ...EXECUTE])
   const undone = await roll(ensemble, [...result.undo!.split(' ').slice(2), ...EXECUTE], { access: [] })
   const detail = 'server 1 3.8.6, server 2 3.8.6, server 3 3.8.6'
-  expect(undone.result.verified, undone.text).toContainEqual({ check: 'the release', ok: true, detail })
+  expect(undone.result.verified, undone.text).toContainEqual({ check: 'release', ok: true, detail })
 })

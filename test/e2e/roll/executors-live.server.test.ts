@@ -57,7 +57,7 @@ test.runIf(FULL && shouldTestWith('sshd'))(
 
     // An exec without -i gets it, so the new file arrives.
     const withoutInput = ways.map(([exec, restart]): Way => [exec.replace(' -i ', ' '), restart])
-    const changed = await run(withoutInput, 'config', '--servers', '2', '--set', 'syncLimit=8')
+    const changed = await run(withoutInput, 'config', '--member', '2', '--set', 'syncLimit=8')
     expect(changed.exitCode, changed.text).toBe(0)
     expect(readFileSync(ensemble.status.servers[1]!.config, 'utf8')).toMatch(/^syncLimit=8$/m)
 
@@ -69,7 +69,7 @@ test.runIf(FULL && shouldTestWith('sshd'))(
       ['3', 'pods \\"zookeeper-93\\" not found'],
     ] as const
     for (const [id, words] of refusals) {
-      const failed = await run(unknown, 'restart', '--servers', id, '--accept', 'unverified-executor')
+      const failed = await run(unknown, 'restart', '--member', id, '--accept', 'unverified-executor')
       expect([failed.exitCode, failed.result.stopped?.code], failed.text).toEqual([6, 'stopped.command'])
       expect(failed.text).toContain(words)
     }

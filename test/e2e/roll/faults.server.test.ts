@@ -101,7 +101,7 @@ test.runIf(FULL)('a resume during an election waits for the leader', async () =>
   expect((await resume()).result.refused?.code).toBe('refused.no-leader')
   const [again] = await Promise.all([resume(), ensemble.start(...others)])
   expect(again.exitCode, again.text).toBe(0)
-  expect((await roll(ensemble, ['abort', '--execute'])).exitCode).toBe(0)
+  expect((await roll(ensemble, ['abort'])).exitCode).toBe(0)
 })
 
 test.runIf(FULL)('no acknowledged write was lost', async () => {

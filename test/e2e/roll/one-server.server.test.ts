@@ -158,7 +158,7 @@ full('an upgrade that fails returns to the old release', async () => {
 
   const { classPath } = await locate({ version: '3.9', progress: noProgress })
   writeFileSync(`${dir}/3.9.env`, `CLASSPATH=${quoted(classPath.join(':'))}\n`)
-  expect((await execute(deployment, upgrade, 0)).verified).toContainEqual(passed('the release'))
+  expect((await execute(deployment, upgrade, 0)).verified).toContainEqual(passed('release'))
   await expectKept(deployment)
 })
 

@@ -76,17 +76,17 @@ test('a member that is down causes a refusal, and is started first', async () =>
     'refused',
   ])
   const other = (await ensemble.observe()).servers.find((one) => one.id !== id && one.state === 'following')
-  const others = await roll(ensemble, ['restart', '--servers', String(other?.id ?? 1), '--execute'])
+  const others = await roll(ensemble, ['restart', '--member', String(other?.id ?? 1), '--execute'])
   expect([others.exitCode, others.result.refused?.code]).toEqual([5, 'refused.degraded'])
 
   // its disk is gone: it would vote without its memory
   const { dataDir, logDir } = serverOf(id)
   for (const one of [dataDir, logDir]) renameSync(join(one, 'version-2'), join(one, 'elsewhere'))
-  const empty = await roll(ensemble, ['restart', '--servers', String(id), '--execute'])
+  const empty = await roll(ensemble, ['restart', '--member', String(id), '--execute'])
   expect([empty.exitCode, empty.result.refused?.code], empty.text).toEqual([5, 'refused.forgetful'])
   for (const one of [dataDir, logDir]) renameSync(join(one, 'elsewhere'), join(one, 'version-2'))
 
-  const back = await roll(ensemble, ['restart', '--servers', `server.${id}`, '--execute'])
+  const back = await roll(ensemble, ['restart', '--member', `server.${id}`, '--execute'])
   expect([back.exitCode, back.result.outcome], back.text).toEqual([0, 'done'])
   expect(back.result.members).toMatchObject([{ id, state: 'down' }])
 })

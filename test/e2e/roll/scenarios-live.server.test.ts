@@ -26,7 +26,7 @@ test.runIf(FULL)(
     const exec = ['--exec', restarting(ensemble)]
     const one = await roll(ensemble, [
       'restart',
-      '--servers',
+      '--member',
       `${observer},${leader}`,
       ...exec,
       '--settle',
@@ -38,12 +38,12 @@ test.runIf(FULL)(
       ['observing', 'leading'],
     ])
     expect((await pids(ensemble)).filter((pid, i) => pid !== before[i]).length).toBe(2)
-    const idle = await roll(ensemble, ['restart', '--servers', observer, '--exec', 'true', '--wait', '2s', '--execute'])
+    const idle = await roll(ensemble, ['restart', '--member', observer, '--exec', 'true', '--wait', '2s', '--execute'])
     expect([idle.exitCode, idle.result.stopped?.code], idle.text).toEqual([6, 'stopped.not-restarted'])
     expect(idle.result.stopped?.why).toContain('the same process is still running')
     const failing = await roll(ensemble, [
       'restart',
-      '--servers',
+      '--member',
       observer,
       '--exec',
       'echo no such unit >&2; exit 4',
@@ -76,7 +76,7 @@ test.runIf(FULL)('with an inventory, files are read, replaced and restored throu
   const access = inventory(ensemble, own)
   const { config } = ensemble.status.servers[id - 1]!
   const before = readFileSync(config, 'utf8')
-  const args = ['config', '--servers', String(id), '--set', 'syncLimit=7', '--execute']
+  const args = ['config', '--member', String(id), '--set', 'syncLimit=7', '--execute']
   const set = await roll(ensemble, args, { access })
   expect([set.exitCode, set.result.outcome], set.text).toEqual([0, 'done'])
   expect(set.result.verified).toContainEqual(expect.objectContaining({ check: 'syncLimit', ok: true }))
@@ -155,7 +155,7 @@ full('the leader changes while another one is restarted: it stops, and can be go
   const exec = `${restarting(ensemble)} && ${ZKOPS} stop ${name} ${leader} && ${ZKOPS} start ${name} ${leader}`
   const stopped = await roll(ensemble, [
     'restart',
-    '--servers',
+    '--member',
     `${id},${leader}`,
     '--exec',
     exec,
@@ -175,7 +175,7 @@ full('from 3.5 to 3.9 by 3.6 and 3.8, under load', async () => {
   for (const to of ['3.6.4', '3.8', '3.9.7']) {
     const { exitCode, text, result } = await roll(ensemble, ['upgrade', '--to', to, '--settle', '300ms', '--execute'])
     expect([exitCode, result.outcome], text).toEqual([0, 'done'])
-    expect(result.verified).toContainEqual(expect.objectContaining({ check: 'the release', ok: true }))
+    expect(result.verified).toContainEqual(expect.objectContaining({ check: 'release', ok: true }))
   }
   const back = await roll(ensemble, ['upgrade', '--to', '3.6.4', '--execute'])
   expect([back.exitCode, back.result.refused?.code], back.text).toEqual([5, 'refused.downgrade'])
@@ -199,6 +199,6 @@ full.each([
   const args = ['upgrade', '--to', '3.5', '--settle', '300ms', '--execute']
   const { exitCode, text, result } = await roll(ensemble, args, { access })
   expect([exitCode, result.outcome], text).toEqual([0, 'done'])
-  expect(result.verified).toContainEqual(expect.objectContaining({ check: 'the release', ok: true }))
+  expect(result.verified).toContainEqual(expect.objectContaining({ check: 'release', ok: true }))
   expect(await load?.lost()).toBe(loaded ? 0 : undefined)
 })

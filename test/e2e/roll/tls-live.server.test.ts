@@ -79,9 +79,7 @@ full.each(['3.5.10', '3.9.7'])('%s: enables TLS and loses no write when killed h
   await killedAfter(4, ensemble, stores())
   const resumed = await roll(ensemble, ['resume', '--execute'])
   expectDone(resumed)
-  expect(resumed.result.verified!.map(({ check }) => check)).toContain(
-    'members speak TLS with each other, and refuse plain',
-  )
+  expect(resumed.result.verified!.map(({ check }) => check)).toContain('quorum traffic uses TLS only')
   expect((await roll(ensemble, ['tls', '--execute'])).result.outcome).toBe('nothing')
   expectDone(await roll(ensemble, ['tls', '--off', ...QUICK]))
   expect(await load.lost()).toBe(0)

@@ -43,7 +43,7 @@ test('from 3.9 to 3.10 with the default whitelist, no write is lost, and the Adm
   const lost = await load.lost()
   expect([upgraded.exitCode, upgraded.result.outcome, lost], upgraded.text).toEqual([0, 'done', 0])
   expect(upgraded.result.verified).toContainEqual({
-    check: 'the release',
+    check: 'release',
     ok: true,
     detail: 'server 1 3.10.0, server 2 3.10.0, server 3 3.10.0',
   })

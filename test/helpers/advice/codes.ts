@@ -45,7 +45,6 @@ export const NOT_REQUIRED: Readonly<Record<string, readonly string[]>> = {
     exists has-snapshot incomplete name-taken no-ensemble no-logs no-such-znode no-truth not-deleted not-empty not-proved
     nothing-valid overlap own-line-unknown rejected root-lost secret unproven
   `),
-  'No check reports it.': ['below-two'],
   'Its only command shows a page of help.': ['client-port', 'groups', 'loopback-host', 'release'],
   'Its only commands show help, or repeat the run with more access, as those of no-executor and not-writable do.':
     list(`

@@ -55,7 +55,7 @@ export function stoppedMember(entry: CatalogueEntry, { release = '3.9.5', isMini
   )
   const servers = [{ id: 3, host: '127.0.0.1', config, ports: { client: 9, admin: null } }]
   writeFileSync(join(root, 'zkops.yaml'), JSON.stringify({ ensembles: { prod: { exec: `sh ${root}/exec`, servers } } }))
-  const flags = ['--server', release, ...(entry.flags ?? []).map((flag) => `--jvm-flag=-D${flag}`)]
+  const flags = ['--zookeeper', release, ...(entry.flags ?? []).map((flag) => `--jvm-flag=-D${flag}`)]
   const local = (args) => zkops([...args.slice(0, 2), config, ...args.slice(2)])
   const remote = (args) => {
     sh(': >calls; : >sent')

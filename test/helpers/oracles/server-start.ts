@@ -125,7 +125,18 @@ export const UNPRIVILEGED: readonly string[] =
 export async function runDoctor(version: string, { dataDir, logDir, role, flags }: StartCase): Promise<DoctorResult> {
   const logDirFlags = dataDir === logDir ? [] : ['--log-dir', logDir]
   const jvmFlags = flags.flatMap((flag) => ['--jvm-flag', `-D${flag}`])
-  const args = ['data', 'doctor', dataDir, '--json', '--server', version, '--role', role, ...logDirFlags, ...jvmFlags]
+  const args = [
+    'data',
+    'doctor',
+    dataDir,
+    '--json',
+    '--zookeeper',
+    version,
+    '--role',
+    role,
+    ...logDirFlags,
+    ...jvmFlags,
+  ]
   const command = [...UNPRIVILEGED, process.execPath, BIN, ...args]
   const { stdout, stderr } = await run(command[0]!, command.slice(1))
   if (stdout === '') throw new Error(stderr)

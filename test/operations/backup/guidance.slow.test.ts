@@ -66,7 +66,7 @@ test.each(['data', 'out'])('a restore to %s needs no logs until a server has run
   const [output, datalog] = [join(root, 'zk', name), join(root, 'zk', 'datalog')]
   writeMember(datalog, { logs: [writes(0, 1, 9)], snapshots: [] })
   await backup('restore', repo, '--output', output, '--execute')
-  const doctor = () => json('data', 'doctor', output, '--server', '3.8.6')
+  const doctor = () => json('data', 'doctor', output, '--zookeeper', '3.8.6')
   const fresh = await doctor()
   expect(fresh).toMatchObject({ prediction: { outcome: 'serves', lastZxid: '0x5' }, remedies: [], unknowns: [] })
   expect(JSON.stringify(fresh)).not.toMatch(/datalog\b|Find the logs/)

@@ -199,7 +199,7 @@ describe('sources', () => {
       verified: [{ ok: true }, { ok: true }],
     })
     expect((await create(repo, join(FIXTURES, '3.9.5/ensemble/server.3'))).json.added.bytes).toBe(0)
-    for (const flag of ['--server', '--member']) expect((await zkopsInProcess([...args, flag, '1'])).exitCode).toBe(6)
+    expect((await zkopsInProcess([...args, '--member', '1'])).exitCode).toBe(6)
   })
 
   test('invalid arguments create no repository', async () => {

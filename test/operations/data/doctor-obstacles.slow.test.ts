@@ -43,7 +43,7 @@ test('faults behind the first are reported with it, and each repair before the l
   expect(findings.map(({ code }) => code)).toEqual(expect.arrayContaining(['log.empty', 'data.epoch-unreadable']))
   const exitCodes = []
   for (const { code } of [remedies[0], ...followUps]) {
-    const flags = ['--server', '3.8.6', '--jvm-flag', EXTENDED_TYPES, '--execute']
+    const flags = ['--zookeeper', '3.8.6', '--jvm-flag', EXTENDED_TYPES, '--execute']
     exitCodes.push([code, (await zkops(['data', 'repair', member.dir, '--remedy', code, ...flags])).exitCode])
   }
   expect(exitCodes).toEqual([

@@ -27,7 +27,7 @@ function damagedVolume() {
   FAULTS['empty last log']({ root, dataDir, dataLogDir })
   execFileSync('chown', ['-R', `${SERVER}:${SERVER}`, dataDir, dataLogDir])
   mkdirSync(canary)
-  const layout = [dataDir, '--log-dir', dataLogDir, '--server', '3.8']
+  const layout = [dataDir, '--log-dir', dataLogDir, '--zookeeper', '3.8']
   const repair = (...flags: string[]) => zkops(['data', 'repair', ...layout, ...flags, '--execute'])
   return { root, dataDir, dataLogDir, canary, repair, undo: () => zkops(['data', 'undo', dataDir, '--execute']) }
 }

@@ -26,7 +26,7 @@ async function repairedWithout(lost, { keepDirectory = false } = {}) {
   const { data, logDir, store } = volumeWithout(lost)
   if (keepDirectory) mkdirSync(store)
   const remedy = lost === 'datalog' ? ['--remedy', 'data.no-logs', '--accept-loss', '--confirm', '0x4a..end'] : []
-  const layout = [data, '--log-dir', logDir, '--server', '3.8']
+  const layout = [data, '--log-dir', logDir, '--zookeeper', '3.8']
   const { exitCode, stdout, stderr } = await zkops(['data', 'repair', ...layout, ...remedy, '--execute'])
   expect([exitCode, existsSync(store)], stdout + stderr).toEqual([0, true])
   return { data, store }

@@ -107,7 +107,7 @@ test('a member is not wiped while its logs are unknown', async () => {
 test('logs that are healthy under 3.4 are seeded only for a given release', { tags: ['slow'] }, async () => {
   const directory = isolatedCopy(join(FIXTURES, '3.4.14/standalone/datalog'))
   expect((await repair(directory)).refused).toEqual({
-    ...unknown('release', '--server'),
+    ...unknown('release', '--zookeeper'),
     why: expect.stringContaining('--zookeeper'),
   })
   expect(await repair(directory, { server: '3.8' })).toMatchObject({ refused: null, plan: { kind: 'data seed' } })

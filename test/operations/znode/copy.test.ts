@@ -95,7 +95,9 @@ test('a download keeps an existing directory with its owner and mode', async () 
   expect(statSync(directory)).toMatchObject({ ino, uid, mode })
   expect(readdirSync(directory)).toEqual(['a', 'c', 'lost+found', VALUE_FILE])
   const files = ['a/b', 'c'].map((name) => join(directory, name))
-  expect(files.map((file) => `${readFileSync(file)} ${statSync(file).uid}`)).toEqual([`leaf ${uid}`, `single ${uid}`])
+  // A single file is private, so root does not give it to the owner of the directory.
+  const owned = files.map((file) => `${readFileSync(file)} ${statSync(file).uid}`)
+  expect(owned).toEqual([`leaf ${uid}`, `single ${process.geteuid()}`])
 })
 
 test('an upload refuses an oversized file without reading it, and follows no link', () => {

@@ -69,7 +69,7 @@ export async function applySeed(
     const reach = await reachOf(location, { ...options, depth: 'whole' })
     const loadsNewSnapshot = reach.snapshot !== null && basename(reach.snapshot.file) === snapshotName
     const check = {
-      check: 'the next start',
+      check: 'next startup',
       ok: loadsNewSnapshot,
       detail: `loads ${snapshotName} and reaches ${hex64(reach.lastZxid)}`,
     }

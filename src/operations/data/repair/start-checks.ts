@@ -17,7 +17,7 @@ function checksOf(result: Examination['result'], reaches: bigint | null): readon
   const { server, role, outcome, message, lastZxid, nodes } = prediction
   const nextStep = remedies[0] === undefined ? '' : `; next: ${remedies[0].command}`
   if (outcome !== 'serves') {
-    return [{ check: 'the next start', ok: false, detail: `${server} does not start yet: ${message}${nextStep}` }]
+    return [{ check: 'next startup', ok: false, detail: `${server} does not start yet: ${message}${nextStep}` }]
   }
 
   const znodeClause = nodes === null ? '' : ` with ${nodes} znodes`
@@ -33,12 +33,12 @@ function checksOf(result: Examination['result'], reaches: bigint | null): readon
     : 'nothing'
   return [
     {
-      check: 'the next start',
+      check: 'next startup',
       ok: reachesPlannedZxid && error === undefined,
       detail: error ? `${error.message}${nextStep}` : detail,
     },
     {
-      check: 'what it drops',
+      check: 'data loss at startup',
       ok: loss.length === 0,
       detail: loss.length === 0 ? noLoss : `${loss[0]!.why}${nextStep}`,
     },

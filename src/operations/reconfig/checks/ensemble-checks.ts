@@ -186,7 +186,7 @@ function checkSameConfig({ configs, target }: EnsembleObservation, committed: Co
   // The committed configuration may have been read from such a member, so the others must not be named as different.
   const staticIds = configs.filter(({ membership }) => membership?.version === 0n).map(({ id }) => id)
   if (staticIds.length > 0 && configs.some(({ membership }) => Boolean(membership?.version))) {
-    const why = `the configuration of ${nameList(staticIds.map(String))} has version 0x0, unlike that of the others. Set reconfigEnabled=true there, and restart one member at a time`
+    const why = `the configuration of ${nameList(staticIds.map(String))} has version 0x0, unlike that of the others. Set reconfigEnabled=true there, and run "zkops roll restart --member ${staticIds.join(',')}"`
     return refused('PRE4', about, why, 'refused.members-differ')
   }
   if (differingConfigs.length > 0) {

@@ -81,7 +81,7 @@ export function protocolChecks(ports: readonly MemberPort[], off: boolean): read
   const unreachablePorts = ports.filter(({ protocol }) => protocol === 'unseen')
   const names = (subset: readonly MemberPort[]) => subset.map(({ member }) => member.name).join(', ')
 
-  const check = off ? 'members speak plain with each other' : 'members speak TLS with each other, and refuse plain'
+  const check = off ? 'quorum traffic is plaintext' : 'quorum traffic uses TLS only'
   if (wrongPorts.length > 0) return [{ check, ok: false, detail: `failed on ${names(wrongPorts)}` }]
   if (unreachablePorts.length > 0) {
     return [{ check, ok: null, detail: `the election port is unreachable from this host: ${names(unreachablePorts)}` }]

@@ -18,7 +18,7 @@ export function runsVersion(member: RollMember, to: Version): boolean {
 
 export function releaseCheck(members: readonly RollMember[], to: Version): Check {
   const reported = members.map(({ name, version }) => `${name} ${version ?? '?'}`).join(', ')
-  return { check: 'the release', ok: members.every((member) => runsVersion(member, to)), detail: reported }
+  return { check: 'release', ok: members.every((member) => runsVersion(member, to)), detail: reported }
 }
 
 interface InventoryUpdate {

@@ -101,7 +101,7 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
   return directoryChange(plan, findings, { output, sizes }, async () => {
     const writeChecks = await writeSalvaged(draft, options)
     const ok = VERIFIED_BY_VERDICT[choice.proof.verdict]
-    const check = { check: 'proved complete', ok, detail: choice.proof.text }
+    const check = { check: 'complete', ok, detail: choice.proof.text }
     return [check, ...writeChecks]
   })
 }

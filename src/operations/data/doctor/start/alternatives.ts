@@ -46,8 +46,7 @@ export function compareOutcomes(chosen: Trial, groups: ReadonlyMap<string, Alter
     .map(([text, { servers }]) => `with ${releaseRanges(servers.map(releaseFor))} the server ${text}`)
     .join('; ')
   const hint = 'Pass the exact release that will start on this data with --zookeeper.'
-  // Scripts may compare this field, so it keeps the released spelling of --zookeeper.
-  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--server', hint } }
+  return { chosen, alternatives: [...groups.values()], unknown: { fact: 'release', why, flag: '--zookeeper', hint } }
 }
 
 export function isFaulty({ start, losses }: Trial): boolean {
