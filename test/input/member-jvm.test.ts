@@ -17,6 +17,7 @@ test.each([
     process: isRunning ? { pid: 7, startedAtMs: 1000 } : undefined,
     launchers: [{ path, content, modifiedMs, status: 'read' }],
     launcherFlags,
+    variables: new Map(),
     flags: isRunning ? ['-Da=8'] : launcherFlags,
     flagsComplete: isRunning,
   } as unknown as Survey
@@ -31,6 +32,7 @@ test("the launcher's answer for a stopped server outranks its files", () => {
     launchers: [{ path: ENV, content: 'SERVER_JVMFLAGS="-Xmx1g -Da=4 $(more)"', modifiedMs: 0, status: 'read' }],
     launcherFlags: flags,
     flags,
+    variables: new Map(),
   } as unknown as Survey
   const { properties, heapBytes, unknown } = surveyedJvm(survey, '/conf/zoo.cfg', 'zk1:')!
   expect([properties.get('a')?.value, heapBytes, unknown]).toEqual(['8', 768 << 20, []])

@@ -96,7 +96,7 @@ function optionWithSeparateValue(flag: string, nextWord: string | undefined): To
   return { words: nextWord === undefined ? [flag] : [flag, nextWord], flag, value: nextWord }
 }
 
-export const isKnownFlag = (flags: KnownFlags, typedFlag: string): boolean => findFlag(flags, typedFlag) !== undefined
+const isKnownFlag = (flags: KnownFlags, typedFlag: string): boolean => findFlag(flags, typedFlag) !== undefined
 
 function findFlag(flags: KnownFlags, typedFlag: string): KnownFlag | undefined {
   for (const [name, flag] of Object.entries(flags)) {

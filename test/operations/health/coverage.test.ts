@@ -32,7 +32,8 @@ function without(view: HealthView, hidden: readonly (typeof EVIDENCE)[number][],
   const { local, hostFailures, nextStarts, certificates, clients, data, backup, measured, progress } = view
   const hosts = hides('hosts') ? NO_DETAILS : { local, hostFailures, nextStarts, certificates, clients, backup }
   const overview = overviewOf({ at: view.at, tookMs: 0, members, membership: view.membership })
-  const looked = { ...hosts, data, ...(!hides('samples') && { measured, progress }) }
+  const formerVoters = hides('lists') ? null : view.formerVoters
+  const looked = { ...hosts, data, formerVoters, ...(!hides('samples') && { measured, progress }) }
   return healthView(overview, view.expected, hides('state') ? null : view.before, looked)
 }
 
