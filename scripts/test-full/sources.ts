@@ -19,7 +19,7 @@ export const READERS: Readonly<Record<string, readonly string[]>> = {
   '.github/': [IMAGE, DRAFT],
   'ARCHITECTURE.md': ['test/contract/architecture.test.ts'],
   'CHANGELOG-ARCHIVE.md': [],
-  'CHANGELOG.md': [RELEASE, DRAFT],
+  'CHANGELOG.md': [RELEASE, DRAFT, 'test/contract/interface.test.ts'],
   'CONTRIBUTING.md': [],
   Dockerfile: [IMAGE],
   'README.md': [...PACKAGING, 'test/contract/documents.server.test.ts', 'test/contract/flag-names.test.ts'],

@@ -33,7 +33,7 @@ export const PLAN_FLAGS = {
 export const REMOVAL_FLAGS = {
   ...PLAN_FLAGS,
   stop: Flags.boolean({
-    summary: 'Stop and disable removed servers once that is verified to be safe. This needs access to their hosts.',
+    summary: 'Stop and disable removed servers; needs host access.',
     helpGroup: 'CHANGE',
   }),
 }

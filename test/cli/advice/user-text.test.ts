@@ -74,7 +74,7 @@ test('every part of a result whose keys are open is a data field', { tags: ['slo
   const isData = (line) => line.split(/[.#[( ]/).some((field) => DATA_FIELDS.has(field))
   const others = new Set(openPaths.filter((line) => !isData(line)).map((line) => line.split(' ')[1]))
   // zkops chooses the keys in these results. The inventory is an input.
-  expect([...others].sort()).toEqual(['config-explain', 'config-profiles', 'health-canary', 'inventory', 'schema'])
+  expect([...others].sort()).toEqual(['config-explain', 'config-profiles', 'inventory', 'schema'])
 })
 
 test('a shell passes the words of a completed command to zkops, and runs nothing else', async () => {
