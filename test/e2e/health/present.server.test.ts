@@ -197,7 +197,9 @@ test('a client port that fails behind a working AdminServer, and the voters of a
   await ensemble.kill(2, 3)
   const messages = async (local?: boolean): Promise<readonly string[]> =>
     (await check(stale, { only: ['even-voters'], local })).findings.map(({ message }) => message)
-  await expect.poll(messages, { timeout: 60_000 }).toEqual(['quorum is lost: 0 of 3 voters are serving, 2 are needed'])
+  await expect
+    .poll(() => messages(), { timeout: 60_000 })
+    .toEqual(['quorum is lost: 0 of 3 voters are serving, 2 are needed'])
   expect(await messages(false)).toEqual([expect.stringContaining('3 are needed (counted from the inventory')])
 })
 

@@ -169,12 +169,14 @@ describe('the generated checks', () => {
   })
 
   testWith('prometheus')('the dashboard opens with a healthy ensemble', async () => {
-    await expect.poll(panels, SCRAPED).toMatchObject({
-      Serving: ['Yes'],
-      'Can lose': ['1'],
-      Findings: ['None: OK'],
-      'Backup age': ['Unknown'],
-    })
+    await expect
+      .poll(() => panels(), SCRAPED)
+      .toMatchObject({
+        Serving: ['Yes'],
+        'Can lose': ['1'],
+        Findings: ['None: OK'],
+        'Backup age': ['Unknown'],
+      })
   })
 
   testWith('promtool')('the emitted alarms are about these metrics, and off', async () => {
@@ -196,11 +198,13 @@ describe('the generated checks', () => {
     await expect.poll(panelsWithoutData, SCRAPED).toEqual([])
 
     const leader = ensemble.status.servers.find(({ state: role }) => role === 'leading')!.id
-    await expect.poll(panels, SCRAPED).toMatchObject({
-      Leader: [expect.stringMatching(`^server ${leader}: \\d+$`)],
-      'Voters in sync': ['voters: 3'],
-      Znodes: [1, 2, 3].map(() => expect.stringMatching(/^server \d: \d+$/)),
-    })
+    await expect
+      .poll(() => panels(), SCRAPED)
+      .toMatchObject({
+        Leader: [expect.stringMatching(`^server ${leader}: \\d+$`)],
+        'Voters in sync': ['voters: 3'],
+        Znodes: [1, 2, 3].map(() => expect.stringMatching(/^server \d: \d+$/)),
+      })
     expect(await variableChoices(dashboard(), prometheus!, 'ensemble')).toEqual(['orders'])
     // Prometheus finds samples for five minutes, so the healthy ones are still present at this time.
     expect(await panels(Date.now() + 200_000)).toMatchObject({ ...UNKNOWN, 'Voters in sync': ['voters: 3'] })
@@ -240,12 +244,14 @@ describe('the generated checks', () => {
   })
 
   testWith('prometheus')('the first panels of the dashboard show the lost member', async () => {
-    await expect.poll(panels, SCRAPED).toMatchObject({
-      Serving: ['Yes'],
-      'Can lose': ['0'],
-      Findings: expect.arrayContaining(['health.no-spare: Critical', 'health.member-down: Warning']),
-      'Voters in sync': ['voters: 2'],
-    })
+    await expect
+      .poll(() => panels(), SCRAPED)
+      .toMatchObject({
+        Serving: ['Yes'],
+        'Can lose': ['0'],
+        Findings: expect.arrayContaining(['health.no-spare: Critical', 'health.member-down: Warning']),
+        'Voters in sync': ['voters: 2'],
+      })
   })
 
   test('Kubernetes: the generated probes pass on a running member and fail on a dead one', async () => {
@@ -280,11 +286,11 @@ describe('the generated checks', () => {
       await ensemble.kill(second)
       await healthUntil(['--connect', ensemble.connect], ({ result }) => result.quorum!.serving === 0)
       await cron('prometheus/zkops-metrics-orders')
-      await expect.poll(panels, SCRAPED).toMatchObject({ Serving: ['No'], 'Can lose': ['0'], Leader: [] })
+      await expect.poll(() => panels(), SCRAPED).toMatchObject({ Serving: ['No'], 'Can lose': ['0'], Leader: [] })
 
       await ensemble.kill(last)
       await cron('prometheus/zkops-metrics-orders')
-      await expect.poll(panels, SCRAPED).toMatchObject({ Serving: ['No response'], Znodes: [] })
+      await expect.poll(() => panels(), SCRAPED).toMatchObject({ Serving: ['No response'], Znodes: [] })
       expect((await panels()).Findings).not.toContain('None: OK')
     },
   )
