@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { memberHere } from '../../cli/default-input.ts'
-import { exitCodeOfFindings, exitCodeOfMembers } from '../../cli/exit-codes.ts'
+import { ExitCode, exitCodeOfFindings, exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { LIVE, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import {
@@ -61,7 +61,7 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
     if (settings !== undefined) return settings
 
     const result = await (asksOneServer ? serverResponses : ensembleMetrics)(options, this.signal)
-    process.exitCode = exitCodeOfMembers(result)
+    process.exitCode = exitCodeOf(result, flags.all)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     const { style, isTTY } = this.stdoutTerminal
     if (asksOneServer) this.print(ownResponsesText(result, style, isTTY || this.isInShell))
@@ -105,4 +105,11 @@ export default class EnsembleMetricsCommand extends ZkopsCommand {
     process.exitCode = exitCodeOfFindings(settings.findings)
     return settings
   }
+}
+
+/** A member that does not serve cannot name the others, so its response does not show that all were asked. */
+function exitCodeOf(result: EnsembleMetrics, asksAll: boolean): number {
+  const exitCode = exitCodeOfMembers(result)
+  const isIncomplete = asksAll && result.members.some(({ state }) => state === 'looking')
+  return exitCode === ExitCode.Ok && isIncomplete ? ExitCode.Findings : exitCode
 }

@@ -88,7 +88,7 @@ describe.runIf(shouldTestWith('nagios4') && shouldTestWith('promtool'))('a findi
     const generate = `config generate --profile dev --name orders --with cron nagios prometheus --execute --output ${path('out')}`
     const { exitCode, stdout, stderr } = await zkops([
       ...generate.split(' '),
-      '--member',
+      '--server',
       `1=127.0.0.1;127.0.0.1:${server.port(1)}`,
     ])
     expect(exitCode, stdout + stderr).toBe(0)
