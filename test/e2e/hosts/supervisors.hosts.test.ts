@@ -24,6 +24,8 @@ const launchOf = (ensemble: LayoutEnsemble, id = 1): Promise<string> =>
     .host(id)
     .must(`cd /proc/${SERVER}; tr '\\0' '\\n' <cmdline; grep -E '^(Umask|Uid|Gid|Groups)' status; readlink cwd
     grep 'open files' limits; tr '\\0' '\\n' <environ | grep -vE '^(_|SHLVL|OLDPWD)=' | sort`)
+    // zkops passes the same zoo.cfg in its one spelling.
+    .then((launch) => launch.replace('/bin/../conf/zoo.cfg\n', '/conf/zoo.cfg\n'))
 
 async function crash(ensemble: LayoutEnsemble, id = 1): Promise<void> {
   await ensemble.host(id).must(`kill -KILL ${SERVER}; while [ -n "${SERVER}" ]; do sleep 0.1; done`)
