@@ -18,7 +18,7 @@ describeOnHosts('a member that has accepted writes of its own', () => {
       ['/own', id],
       ['/shared', 1],
     ])
-      await ensemble.operator.must(`zkops znode create ${path} --connect zk${member}:2181 --execute`)
+      await ensemble.operator.must(`zkops znode create ${path} --connect zk${member}:2181 --accept split-off --execute`)
 
     await ensemble.writeInventory({ exec: undefined, restart: undefined, stop: undefined, start: undefined })
     const { next } = JSON.parse((await ensemble.zkops('health check --json')).stdout)
