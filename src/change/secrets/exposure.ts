@@ -6,9 +6,9 @@
 
 import { posix } from 'node:path'
 import { keysOf } from '../../config/file-membership.ts'
+import { isSecretSetting } from '../../config/secret-settings.ts'
 import { type Account, modeGrants, READ } from '../../datadir/access/permissions.ts'
 import { GET_ROOT } from '../../support/advice.ts'
-import { isSecretName } from '../../support/secrets.ts'
 import type { ConfigPaths, PathState } from './paths.ts'
 
 export const SECRET_READABLE = 'secret-readable'
@@ -46,7 +46,7 @@ export interface Exposure {
 }
 
 export function secretsIn(config: Uint8Array): ReadonlyMap<string, string> {
-  return new Map([...keysOf(config)].filter(([key, value]) => isSecretName(key) && value !== ''))
+  return new Map([...keysOf(config)].filter(([key, value]) => isSecretSetting({ key, value })))
 }
 
 /** The keys of the secrets in `after` that `before` lacks, or has with another value. */

@@ -13,9 +13,13 @@ import { groupDefinedBy } from '../../../support/group.ts'
 import { knownReleases, knownVersions } from '../coverage.ts'
 import { idsOf, namesOf, type Rule, rule } from '../rule.ts'
 
+function byVersion(members: readonly ObservedMember[]): ReadonlyMap<string, readonly ObservedMember[]> {
+  return groupDefinedBy(members, ({ answer }) => answer?.version ?? undefined)
+}
+
 /** The known releases that members report, each with the members that run it. */
 function releasesOf(members: readonly ObservedMember[]) {
-  const groups = groupDefinedBy(members, ({ answer }) => answer?.version ?? undefined)
+  const groups = byVersion(members)
   return [...groups].flatMap(([version, running]) => {
     const release = releaseOf(version)
     if (release === undefined) return []
@@ -38,7 +42,7 @@ export const RELEASE_RULES: readonly Rule[] = [
     source: 'srvr, mntr',
     needs: knownVersions,
     *check({ members }) {
-      const groups = groupDefinedBy(members, ({ answer }) => answer?.version ?? undefined)
+      const groups = byVersion(members)
       if (groups.size < 2) return
       const descriptions = [...groups].map(([version, group]) => `${version} on ${namesOf(group)}`)
       yield {
@@ -58,7 +62,7 @@ export const RELEASE_RULES: readonly Rule[] = [
     needs: knownVersions,
     perMember: true,
     *check({ members }) {
-      for (const [version, running] of groupDefinedBy(members, ({ answer }) => answer?.version ?? undefined)) {
+      for (const [version, running] of byVersion(members)) {
         const why = whyUnknown(version)
         if (why === undefined) continue
         const message = `unknown release ${version} on ${namesOf(running)}: ${why}`
