@@ -1,7 +1,6 @@
 /* A worker thread that runs one function. It loads no module, so it starts quickly and needs little memory. */
-import { readFileSync } from 'node:fs'
 import type { Worker } from 'node:worker_threads'
-import { attempt } from './errors.ts'
+import { textOrEmptySync } from './text-or-empty.ts'
 
 /**
  * Returns the function that handles each job. It is sent to the thread as source text, so it may refer only to its
@@ -17,8 +16,7 @@ function buffersOf(message: object): ArrayBuffer[] {
 
 /** Returns 1 under a limit on address space, where a worker that cannot reserve its heap aborts the process. */
 export function coreCount(): number {
-  const limits = attempt(() => readFileSync('/proc/self/limits', 'latin1')) ?? ''
-  const isLimited = /^Max address space +\d/m.test(limits)
+  const isLimited = /^Max address space +\d/m.test(textOrEmptySync('/proc/self/limits'))
   return isLimited ? 1 : process.getBuiltinModule('node:os').availableParallelism()
 }
 
