@@ -1,6 +1,6 @@
 /**
- * The reasons why a check cannot run in a given setup, however healthy the ensemble is. Plans and verifications count
- * the checks that give such a reason, and print those that give any other.
+ * The reasons why a check cannot run in a given setup, however healthy the ensemble is. Plans and verifications only
+ * name the checks that give such a reason, and print those that give any other.
  */
 export const SETUP_GAPS = {
   noHost: 'no access to the host',

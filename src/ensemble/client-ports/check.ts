@@ -16,6 +16,8 @@ export type PortAnswer = ClientPort &
     readonly probe: Probe
     /** The port is meant for other hosts, but the probe has started on the member's own. */
     readonly bypassesFirewall?: boolean
+    /** The port has replied to this machine without a relay. */
+    readonly isReached?: boolean
   }
 
 export interface PortCheckOptions {
@@ -55,6 +57,7 @@ export async function checkClientPorts(
     ...judgePort(port, probes[i]!, load),
     probe: probes[i]!,
     ...(bypassesFirewall(port, sources) && { bypassesFirewall: true }),
+    ...(hasSucceeded(probes[i]!) && member.answer?.relay === undefined && { isReached: true }),
   }))
 }
 

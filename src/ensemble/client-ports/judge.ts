@@ -22,9 +22,11 @@ export interface ServerLoad {
   readonly limit: number
 }
 
-const portName = (port: ClientPort): string => `${port.kind === 'tls' ? 'TLS client' : 'client'} port ${hostPort(port)}`
+export const portName = (port: ClientPort): string =>
+  `${port.kind === 'tls' ? 'TLS client' : 'client'} port ${hostPort(port)}`
 
-export const hasSucceeded = ({ outcome }: Probe): boolean => outcome === 'answered' || outcome === 'presented'
+export const hasSucceeded = ({ outcome }: Pick<Probe, 'outcome'>): boolean =>
+  outcome === 'answered' || outcome === 'presented'
 
 export function judgePort(port: ClientPort, probe: Probe, load: ServerLoad): PortVerdict {
   const { outcome, detail } = probe

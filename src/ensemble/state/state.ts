@@ -39,6 +39,8 @@ export interface StoredSample {
   readonly grown?: Readonly<Record<string, readonly Growth[]>>
   /** The server process, and a hash of the settings that it started with, if they were seen. */
   readonly process?: StoredProcess | undefined
+  /** The `host:port` of each client port that the checking machine has reached without a relay. */
+  readonly reachedPorts?: readonly string[] | undefined
 }
 
 interface StoredProcess {

@@ -53,7 +53,8 @@ const isTimestamp = (value: unknown): boolean => typeof value === 'string' && !N
 
 function isStoredSample(value: unknown): boolean {
   if (!isObject(value) || !isObject(value.metrics)) return false
-  const { at, grown = {} } = value
+  const { at, grown = {}, reachedPorts = [] } = value
+  if (!Array.isArray(reachedPorts)) return false
   if ((at !== undefined && !isTimestamp(at)) || !isRecordOf(grown, isGrowthList)) return false
   return value.highestZxid === null || isZxid(value.highestZxid)
 }

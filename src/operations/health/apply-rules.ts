@@ -32,7 +32,7 @@ export interface Judgement {
   readonly checks: readonly RuleCheck[]
   /** The step that would give the most rules their missing data. */
   readonly toCheckMore: string | undefined
-  /** The rules of --only were not checked. */
+  /** A rule of --only was not checked. */
   readonly lacksAnswer: boolean
 }
 
@@ -61,7 +61,7 @@ function withImpliedRules(rules: readonly Rule[], skip: readonly string[]): read
   return isSkipped || rules.includes(execFailed) ? rules : [...rules, execFailed]
 }
 
-/** `lacksAnswer` means that the rules of --only were not checked. The verdict is then unknown, unless there is a fault. */
+/** `lacksAnswer` means that a rule of --only was not checked. The verdict is then unknown, unless there is a fault. */
 export function verdictOf(view: HealthView, findings: readonly Finding[], lacksAnswer: boolean): HealthStatus {
   const ruleFindings = findings.filter(({ code }) => code !== execFailed.code)
   return lacksAnswer && statusOf(view, ruleFindings) === 'ok' ? 'unknown' : statusOf(view, findings)

@@ -2,7 +2,7 @@
 
 import type { Finding } from '../../support/finding.ts'
 import { gapOf } from './coverage.ts'
-import { bestStep, type Gap, gapText, isPersistentGap } from './gaps.ts'
+import { bestStep, type Gap, gapText, leavesUndecided } from './gaps.ts'
 import { type HealthStatus, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
@@ -25,7 +25,7 @@ export interface Checks {
   readonly gaps: ReadonlyMap<string, Gap>
   /** The step that would add the most rules, if there is one. */
   readonly toCheckMore: string | undefined
-  /** Whether the rules selected by `--only` would pass merely because they were not checked. */
+  /** Whether a rule selected by `--only` would pass merely because it was not checked. */
   isUnanswered(only: readonly string[]): boolean
 }
 
@@ -55,11 +55,11 @@ export function checksOf(
     if (check.status === 'unknown') gapsOfUnknownRules.set(code, gap)
   }
 
+  // A fault that is expected in a maintenance window explains the missing data.
+  const isSilenced = findings.some(({ evidence }) => evidence?.silenced !== undefined)
   const isUnchecked = (name: string): boolean => {
-    const code = gapsOfUnknownRules.has(name) ? name : `health.${name}`
-    // A rule whose fault is expected in a maintenance window has given its answer.
-    const isSilenced = findings.some((finding) => finding.code === code && finding.evidence?.silenced !== undefined)
-    return !isSilenced && isPersistentGap(gapsOfUnknownRules.get(code))
+    const gap = gapsOfUnknownRules.get(name) ?? gapsOfUnknownRules.get(`health.${name}`)
+    return !isSilenced && gap !== undefined && leavesUndecided(gap)
   }
   return {
     checks,
@@ -67,7 +67,7 @@ export function checksOf(
     toCheckMore: view.members.some(({ answer }) => answer !== null)
       ? bestStep([...gapsOfUnknownRules.values()], gapsOfUnknownRules.get('health.disk-usage'))
       : undefined,
-    isUnanswered: (only) => only.length > 0 && (appliedRules.length < rules.length || only.every(isUnchecked)),
+    isUnanswered: (only) => only.length > 0 && (appliedRules.length < rules.length || only.some(isUnchecked)),
   }
 }
 

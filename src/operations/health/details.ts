@@ -61,6 +61,8 @@ export interface DetailOptions {
   readonly rules: readonly Rule[]
   /** The operator has switched the rule client-port off, so a TLS port that is not queried gets no handshake. */
   readonly sparesClientPorts?: boolean
+  /** The `host:port` of the client ports that earlier checks have reached. */
+  readonly reachedPorts?: readonly string[]
   /** A session is a write, which would endanger a member. */
   readonly avoidsSessions?: boolean
   readonly signal: AbortSignal
@@ -89,7 +91,7 @@ export async function collectDetails(
   const comparesData = isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
   const comparesCounts = isSelected('health.znodes-differ') || isSelected('health.ephemerals-differ')
   const portProbes = isSelected('health.client-port')
-    ? clientPortsOf(overview, target, hostDetails, signal)
+    ? clientPortsOf(overview, target, hostDetails, options)
     : Promise.resolve(undefined)
   const nextStarts = isSelected('health.next-start')
     ? checkNextStarts(overview, hostDetails, target, signal)
@@ -206,14 +208,14 @@ async function clientPortsOf(
   { members, membership }: Overview,
   target: Target,
   hosts: HostDetails | null,
-  signal: AbortSignal,
+  { reachedPorts = [], signal }: DetailOptions,
 ): Promise<HealthDetails['clientPorts']> {
   const access = await accessOf(target)
   const checks = members.map(async (member) => {
     const survey = hosts?.surveys.get(memberKey(member))
     return { member, ports: await checkClientPorts(member, target, { survey, membership, access, signal }) }
   })
-  const answers = await withDirectProbes(await Promise.all(checks), { ...access, signal })
+  const answers = await withDirectProbes(await Promise.all(checks), reachedPorts, { ...access, signal })
   return new Map(answers.map(({ member, ports }) => [memberKey(member), ports]))
 }
 

@@ -26,7 +26,7 @@ const REASONS = {
   rewritten: 'zoo.cfg has changed since the start, but servers with a dynamic file rewrite it themselves',
   login: 'no session could be opened to test the login',
   stored: '/zookeeper/config could not be read; it may need a login',
-  port: 'a client port is not published to this machine, or is at its connection limit',
+  port: 'a client port cannot be reached from this machine, or is at its connection limit',
   silent: 'not serving or not responding',
 } as const
 
@@ -38,9 +38,11 @@ export interface Gap {
   readonly members?: readonly ObservedMember[] | undefined
 }
 
-/** Whether the rule could not check any member, for a reason that will persist in the next run. */
-export const isPersistentGap = (gap: Gap | undefined): boolean =>
-  gap !== undefined && gap.members === undefined && gap.reason !== 'history'
+/** A first run has no earlier sample, and a check on one member's host is not meant to inspect the other hosts. */
+export function leavesUndecided({ reason, members }: Gap): boolean {
+  const isOtherHost = reason === 'host' && members !== undefined
+  return reason !== 'history' && !isOtherHost
+}
 
 export const gapText = ({ reason, members }: Gap): string =>
   members === undefined ? REASONS[reason] : `${namesOf(members)}: ${REASONS[reason]}`

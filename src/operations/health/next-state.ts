@@ -9,6 +9,7 @@ import { addressKey, idOf, type ObservedMember, stateOf } from '../../net/observ
 import { hex64, maxOf } from '../../support/bigint.ts'
 import { HOUR_MS } from '../../support/duration.ts'
 import type { Finding } from '../../support/finding.ts'
+import { hostPort } from '../../support/host-port.ts'
 import { nextBackupLag } from './backup-age.ts'
 import { RULES } from './rules/index.ts'
 import { keptCounts, netDeletions } from './tree-size.ts'
@@ -101,8 +102,14 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
       ...(lag === null ? {} : { lag }),
     },
     process: storedProcess(member, view),
+    reachedPorts: reachedPorts(member, view),
     grown: Object.fromEntries(growthByCounter.filter(([, growth]) => growth.length > 0)),
   }
+}
+
+function reachedPorts(member: ObservedMember, view: HealthView): readonly string[] {
+  const ports = view.clientPorts?.get(memberKey(member))?.filter(({ isReached }) => isReached) ?? []
+  return [...new Set([...(view.lastSample(member)?.reachedPorts ?? []), ...ports.map(hostPort)])]
 }
 
 /** Once zoo.cfg has been edited, only an earlier run knows the settings that the process started with. */

@@ -84,6 +84,7 @@ export async function takeSample(request: SampleRequest): Promise<Sample> {
     ...options,
     rules: appliedRules,
     sparesClientPorts,
+    reachedPorts: Object.values(before?.members ?? {}).flatMap(({ reachedPorts = [] }) => reachedPorts),
     avoidsSessions: !mayWrite,
   })
   options.onObserved?.(overview.members)

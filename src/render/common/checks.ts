@@ -30,7 +30,7 @@ function checkListText(checks: readonly Check[], style: Style): string {
   return [...failedChecks, ...skippedChecks, ...passedChecks].map((check) => checkLine(check, style)).join('')
 }
 
-/** Counts the unremarkable passes and the checks that this setup never runs, and lists all others. */
+/** Counts the unremarkable passes, names the checks that this setup never runs, and lists all others. */
 function briefChecksText(checks: readonly Check[], style: Style): string {
   const setupGaps = checks.filter(({ ok, gap }) => ok !== false && gap !== undefined)
   const otherChecks = checks.filter((check) => !setupGaps.includes(check))
@@ -41,7 +41,7 @@ function briefChecksText(checks: readonly Check[], style: Style): string {
   // A warning is stored as a passed check with the name `warning`, but is not shown as a pass.
   const isAnyPassListed = listedChecks.some(({ ok, check }) => ok && check !== 'warning')
   const passCount = plural(otherChecks.length - listedChecks.length, isAnyPassListed ? 'more check' : 'check')
-  const gaps = setupGaps.map(({ gap }) => gap)
+  const gaps = setupGaps.map(({ check, gap }) => ({ subject: withoutLabels(check, style), gap }))
   return `${list}${style.color.green('verified')}: ${countsText([`${passCount} passed`], gaps, style, { isDone: true })}`
 }
 

@@ -9,7 +9,7 @@ import { checksText, withoutLabels } from './checks.ts'
 import { findingsText } from './findings.ts'
 import { hasCountedLoss, planLossText } from './plan-loss.ts'
 import { stepLines } from './plan-steps.ts'
-import { countsText, gapIn, isGapNote } from './setup-gaps.ts'
+import { countsText, gapsIn, isGapNote, uncheckedFor } from './setup-gaps.ts'
 import { printable, type Style } from './style.ts'
 
 /** These changes never discard transactions, so their plans omit "loses: nothing" without --verbose. */
@@ -68,21 +68,20 @@ function planBodyText(plan: Plan, setupFindings: readonly Finding[], style: Styl
   ].join('')
 }
 
-/** Plan notes report assumptions and unknowns, so they are printed. Passed checks and gaps of the setup are counted. */
+/** Plan notes report assumptions and unknowns, so they are printed. Passed checks and gaps of the setup share one line. */
 function noteLines(notes: readonly string[], setupFindings: readonly Finding[], style: Style): readonly string[] {
   const line = (note: string): string => `  note:  ${printable(note)}\n`
   if (style.verbose) return notes.map(line)
   const passedNotes = notes.filter((note) => note.startsWith(PASSED_NOTE))
   const gapNotes = notes.filter((note) => note.startsWith(UNCHECKED_NOTE) && isGapNote(note))
   const passedCount = passedNotes.flatMap(clausesOf).filter((clause) => !statesLimit(clause)).length
-  // A note can list several checks. It is repeated for each, so that each is counted.
-  const gaps = [
-    ...gapNotes.flatMap((note) => clausesOf(note).map(() => note)),
-    ...setupFindings.map(({ message }) => message),
-  ].map(gapIn)
+  const unchecked = [
+    ...gapNotes.flatMap(gapsIn).flatMap(uncheckedFor),
+    ...setupFindings.map(({ code, message }) => ({ subject: SETUP_FINDINGS[code]!, gap: gapsIn(message)[0] })),
+  ]
   const lines = notes.filter((note) => !passedNotes.includes(note) && !gapNotes.includes(note)).map(line)
-  if (passedCount + gaps.length === 0) return lines
-  return [...lines, `  note:  ${countsText([`${plural(passedCount, 'pre-check')} passed`], gaps, style)}`]
+  if (passedCount + unchecked.length === 0) return lines
+  return [...lines, `  note:  ${countsText([`${plural(passedCount, 'pre-check')} passed`], unchecked, style)}`]
 }
 
 /** Formats the result of an applied plan: whether it finished or stopped, its checks, and the undo command. */
@@ -104,9 +103,13 @@ function counterexampleText(example: Readonly<Record<string, unknown>>): string 
     .join(', ')
 }
 
+const SETUP_FINDINGS: Readonly<Record<string, string>> = {
+  'roll.unverified-executor': 'the target of the commands',
+  'roll.data-not-seen': 'data files',
+}
+
 /**
- * Whether a finding only reports what this setup never checks. It would be the same in every plan, so it is counted
- * instead of listed. A warning with the same code reports a present risk, and is listed.
+ * Whether a finding only reports what this setup never checks. It would be the same in every plan, so only its subject
+ * is named. A warning with the same code reports a present risk, and is listed.
  */
-const isSetupFinding = ({ code, severity }: Finding): boolean =>
-  severity === 'info' && ['roll.unverified-executor', 'roll.data-not-seen'].includes(code)
+const isSetupFinding = ({ code, severity }: Finding): boolean => severity === 'info' && code in SETUP_FINDINGS

@@ -1,13 +1,13 @@
 /*
- * A setup gap is missing access or configuration that prevents a check. It is the same on every run, so such checks
- * are only counted, with one instruction that would enable more of them.
+ * A setup gap is missing access or configuration that prevents a check. It is the same on every run, so one line
+ * names the subjects of such checks, with one instruction that would enable more of them.
  */
 
 import { GET_HOSTS, GET_ROOT } from '../../support/advice.ts'
 import { hasReason, reasonText } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
 import { hiddenText } from './findings.ts'
-import type { Style } from './style.ts'
+import { printable, type Style } from './style.ts'
 
 /** Each entry has an instruction and the gaps that it closes. Only the first entry that applies is shown. */
 const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap[]])[] = [
@@ -20,9 +20,32 @@ const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap
   ['install bash or nc on the members', 'noProbe'],
 ]
 
-/** The first gap in a note that an instruction closes. */
-export const gapIn = (text: string): SetupGap | undefined =>
-  STEPS_THAT_CLOSE_GAPS.flatMap(([, ...gaps]) => gaps).find((gap) => text.includes(SETUP_GAPS[gap]))
+/** What the pre-checks leave unchecked, and the gaps that cause it. Any other gap concerns the restart. */
+const SUBJECTS: readonly (readonly [subject: string, ...gaps: SetupGap[]])[] = [
+  ['restart', 'noHost'],
+  ['disks', 'noHost', 'noPlan', 'noMounts'],
+  ['reboot', 'noUnit'],
+  ['heap', 'noMemory'],
+  ['permissions', 'noUser'],
+  ['JVM flags', 'noProcess', 'noEnvironment', 'noLauncher', 'hiddenFlags', 'ownRestart'],
+  ['peer ports', 'noExec', 'noProbe', 'noListener', 'closedPorts'],
+  ['membership', 'noListInUse'],
+  ['elections', 'noLeader', 'noUptime'],
+  ['db.autocreate', 'noAdmin', 'oldRelease'],
+]
+
+export interface Unchecked {
+  readonly subject: string
+  readonly gap?: SetupGap | undefined
+}
+
+export function uncheckedFor(gap: SetupGap): readonly Unchecked[] {
+  const subjects = SUBJECTS.filter(([, ...gaps]) => gaps.includes(gap)).map(([subject]) => ({ subject, gap }))
+  return subjects.length > 0 ? subjects : [{ subject: 'restart', gap }]
+}
+
+export const gapsIn = (text: string): readonly SetupGap[] =>
+  (Object.keys(SETUP_GAPS) as SetupGap[]).filter((gap) => text.includes(SETUP_GAPS[gap]))
 
 /** Whether a note names a gap and no other reason. A check has a field for this, but journals store notes as text. */
 export function isGapNote(note: string): boolean {
@@ -34,20 +57,21 @@ export function isGapNote(note: string): boolean {
 }
 
 /**
- * Formats the line of counts, with advice on how to check more. `gaps` has one entry for each check that did not run.
+ * Formats the line of counts, with what was not checked and advice on how to check more.
  * A request for access becomes the same command again, so it is omitted once the change `isDone`.
  */
 export function countsText(
   counts: readonly string[],
-  gaps: readonly (SetupGap | undefined)[],
+  unchecked: readonly Unchecked[],
   style: Style,
   { isDone = false } = {},
 ): string {
-  const isPresent = (gap: SetupGap): boolean => gaps.includes(gap)
+  const isPresent = (gap: SetupGap): boolean => unchecked.some((check) => check.gap === gap)
   const usefulSteps = STEPS_THAT_CLOSE_GAPS.filter(([text]) => !isDone || (text !== GET_HOSTS && text !== GET_ROOT))
   const step = usefulSteps.find(([, ...closedGaps]) => closedGaps.some(isPresent))?.[0]
-  const parts = [...counts]
-  if (gaps.length > 0) parts.push(`${gaps.length} not checked`)
-  const summary = parts.join(', ')
-  return hiddenText(step === undefined ? summary : `${summary}; to check more, ${style.advice(step)}`, style)
+  const parts = counts.length === 0 ? [] : [counts.join(', ')]
+  const subjects = new Set(unchecked.map(({ subject }) => subject))
+  if (subjects.size > 0) parts.push(`not checked: ${printable([...subjects].join(', '))}`)
+  if (step !== undefined) parts.push(`to check more, ${style.advice(step)}`)
+  return hiddenText(parts.join('; '), style)
 }

@@ -2,8 +2,8 @@ import type { HealthResult } from '../../operations/health/check.ts'
 import type { RuleCheck } from '../../operations/health/checks.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupDefinedBy } from '../../support/group.ts'
-import { plural } from '../../support/plural.ts'
 
+const nameOf = (code: string): string => code.slice('health.'.length)
 const isDiskUsage = ({ code }: RuleCheck): boolean => code === 'health.disk-usage'
 
 /** One line per reason: disk usage first, then by the number of rules. */
@@ -13,29 +13,48 @@ export function notCheckedLines(checks: readonly RuleCheck[]): readonly string[]
     ([, a], [, b]) => weight(b) - weight(a),
   )
   return groups.map(([reason, rules]) => {
-    const names = rules.map(({ code }) => code.slice('health.'.length))
+    const names = rules.map(({ code }) => nameOf(code))
     return `not checked: ${names.join(', ')} (${reason})`
   })
 }
 
-/** Whether a finding only says what this setup never checks. The summary counts those rules instead. */
+/** Whether a finding only says what this setup never checks. The summary names the subject instead. */
 export const isSetupLimit = ({ code, severity }: Finding): boolean =>
   severity === 'info' && (code === 'health.keeper' || code === 'health.next-start')
 
-/** Readers assume that a health check covers these rules, so the summary names the first that was not checked. */
-const ASSUMED_RULES = [
-  ['health.disk-usage', 'disk-usage'],
-  ['health.not-enabled', 'the return after a reboot or a redeployment'],
-] as const
+/** What the rules are about, by their names, in the order of the summary. Any other rule is about the quorum. */
+const SUBJECTS: readonly (readonly [subject: string, rules: RegExp])[] = [
+  ['restart', /^(next-start|file-differs|stale-store)$|-pending$/],
+  ['reboot', /^(not-enabled|empty-dir|anonymous-volume)$/],
+  ['disks', /^(disk-usage|purge)$/],
+  ['heap', /^heap|^(tree-growth|watches|swapped)$/],
+  ['backups', /^backup-/],
+  ['client ports', /^client-port$|^tls-/],
+  ['certificates', /^certificate-/],
+  ['logins', /^(login|auth)-/],
+  ['connections', /connections$|^open-files$/],
+  ['latency', /latency$|^fsync-|^(slow-answer|outstanding|no-session|jvm-pause)$/],
+  ['data', /^(snapshot|zxid|digest|znodes|ephemerals|epoch|unrecoverable)-|^tree-shrank$/],
+  ['interruptions', /^leader-|^(elections|restarted|sessions-collapse)$/],
+  ['clocks', /^clock-/],
+  ['releases', /^(release|versions)-/],
+  ['quorum', /./],
+]
 
-function assumedRuleNote(uncheckedRules: readonly RuleCheck[]): string {
-  for (const [code, subject] of ASSUMED_RULES) {
-    const rule = uncheckedRules.find((check) => check.code === code)
-    if (rule === undefined) continue
-    const members = rule.notCheckedOn === undefined ? '' : ` of ${rule.notCheckedOn}`
-    return `, including ${subject}${members}`
+function subjectsOf(rules: readonly RuleCheck[]): readonly string[] {
+  const rows = rules.map(({ code }) => SUBJECTS.find(([, names]) => names.test(nameOf(code))))
+  return SUBJECTS.filter((row) => rows.includes(row)).map(([subject]) => subject)
+}
+
+/** Such as "backups, clocks; restart, disks on server 2". */
+function subjectsText(uncheckedRules: readonly RuleCheck[]): string {
+  const everywhere = subjectsOf(uncheckedRules.filter(({ notCheckedOn }) => notCheckedOn === undefined))
+  const parts = everywhere.length === 0 ? [] : [everywhere.join(', ')]
+  for (const [members, rules] of groupDefinedBy(uncheckedRules, ({ notCheckedOn }) => notCheckedOn)) {
+    const subjects = subjectsOf(rules).filter((subject) => !everywhere.includes(subject))
+    if (subjects.length > 0) parts.push(`${subjects.join(', ')} on ${members}`)
   }
-  return ''
+  return parts.join('; ')
 }
 
 /** At most one line. */
@@ -46,9 +65,6 @@ export function notCheckedSummary({ checks, findings, toCheckMore }: HealthResul
     return status === 'unknown' && ruleFindings.every(({ severity }) => severity === 'info')
   })
   if (uncheckedRules.length === 0) return []
-  const note = assumedRuleNote(uncheckedRules)
-  // The step enables the check of the disks, but never that of the start at boot.
-  const purpose = note === '' || uncheckedRules.some(isDiskUsage) ? 'to check more' : 'to check others'
-  const step = toCheckMore === undefined ? '' : `; ${purpose}, ${toCheckMore}`
-  return [`not checked: ${plural(uncheckedRules.length, 'rule')}${note}${step}`]
+  const step = toCheckMore === undefined ? '' : `; to check more, ${toCheckMore}`
+  return [`not checked: ${subjectsText(uncheckedRules)}${step}`]
 }

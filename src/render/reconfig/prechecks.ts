@@ -4,7 +4,7 @@ import type { PreCheck } from '../../operations/reconfig/checks/check-result.ts'
 import type { PlanResult } from '../../support/change.ts'
 import { precheckMessage, soleReasonOf } from '../../support/plan-phrases.ts'
 import { isReminder } from '../common/checks.ts'
-import { countsText } from '../common/setup-gaps.ts'
+import { countsText, uncheckedFor } from '../common/setup-gaps.ts'
 import { printable, type Style } from '../common/style.ts'
 
 export type PreChecks = readonly PreCheck[]
@@ -38,8 +38,8 @@ function summaryText(checks: PreChecks, style: Style): string {
     const count = withResult(checks, result).length
     if (count > 0) counts.push(`${count} ${result}`)
   }
-  const gaps = skippedChecks(checks).map(({ gap }) => gap)
-  return countsText(counts, gaps, style)
+  const unchecked = skippedChecks(checks).flatMap(({ gap }) => (gap === undefined ? [] : uncheckedFor(gap)))
+  return countsText(counts, unchecked, style)
 }
 
 /** The checks that failed or could not run this time, worst first. */
@@ -47,7 +47,7 @@ function checksToList(checks: PreChecks, findings: PlanResult['findings']): PreC
   // A warning that is also a finding is printed with the plan instead.
   const findingMessages = new Set(findings.map(({ message }) => message))
   const warnings = withResult(checks, 'warned').filter((check) => !findingMessages.has(precheckMessage(check)))
-  // A check that this setup can never run is only counted.
+  // A check that this setup can never run is only named, in the summary.
   const skippedThisTime = skippedChecks(checks).filter(({ gap }) => gap === undefined)
   return [...withResult(checks, 'refused'), ...warnings, ...mergeByReason(skippedThisTime)]
 }

@@ -117,12 +117,12 @@ describe('a rule without its data', () => {
     expect(result.checks).toContainEqual({ code: 'health.disk-usage', status: 'unknown', notChecked })
     expect(result.checks).toContainEqual({ code: 'health.no-quorum', status: 'ok' })
     const lines = (await check()).stdout.trimEnd().split('\n')
-    const count = result.checks.filter(({ status }) => status === 'unknown').length
     const address = `local:///clientPort=${/:(\d+)/.exec(connect)![1]}`
     expect(result.toCheckMore).toBe(`run "zkops health check --json --connect ${address} --sudo"`)
-    expect(lines.filter((line) => line.includes('not checked'))).toEqual([
-      `not checked: ${count} rules, including disk-usage; to check more, run "zkops health check --connect ${address} --sudo"`,
-    ])
+    const [summary, ...others] = lines.filter((line) => line.includes('not checked:'))
+    expect(others).toEqual([])
+    expect(summary).toMatch(/^not checked: restart, reboot, disks, heap, backups, [a-z, ]+; to check more, /)
+    expect(summary).toContain(`run "zkops health check --connect ${address} --sudo"`)
     expect(lines).toHaveLength(7)
     expect((await check('--verbose')).stdout).toMatch(/^not checked: disk-usage, .* \(no access to the host\)/m)
     expect((await check('--format', 'nagios')).stdout).toMatch(/^info health.not-checked: not checked: disk-usage, /m)
@@ -131,10 +131,11 @@ describe('a rule without its data', () => {
     expect(await check('--quiet')).toMatchObject({ exitCode: 0, stdout: '', stderr: '' })
   })
 
-  test('does not pass if it is the only selected rule, except on the first run with a state file', async () => {
+  test('does not pass if --only names it, except on the first run with a state file', async () => {
     const status = async (...args: string[]) => (await health(['--connect', connect, '--only', ...args])).status
     expect(await status('disk-usage')).toBe('unknown')
-    expect(await status('disk-usage', 'member-down')).toBe('ok')
+    expect(await status('disk-usage', 'member-down')).toBe('unknown')
+    expect(await status('member-down')).toBe('ok')
     expect(await status('zxid-back', '--state', file('only.json'))).toBe('ok')
   })
 })

@@ -124,7 +124,7 @@ describeInFull('pods of a real StatefulSet controller, with a stand-in for the k
     await using network = await startNetwork()
     await using cluster = await startPodCluster(network, 'Parallel')
     const { exits } = cluster
-    expect(await exits(0, 'zkops health')).toContain('including the return after a reboot or a redeployment')
+    expect(await exits(0, 'zkops health')).toMatch(/^not checked: .*reboot/m)
     await exits(0, 'kubectl delete pvc data-zk-1 --wait=false')
 
     await exits(0, 'zkops restart --member 1 --dry-run')

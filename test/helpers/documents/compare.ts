@@ -15,7 +15,7 @@ const MASKS: readonly (readonly [pattern: RegExp, placeholder: string])[] = [
   // These counts depend on the clients, and on the programs that a machine has.
   [/\b\d[\d,]* (transaction|session|connection|pre-check|more check|check)s?\b/g, '<count> $1'],
   [/(?<=\b(pid|process|user|epoch|offset) )\d+/g, '<number>'],
-  [/(?<=check passed), \d+ not checked.*?(?= \(--verbose|$)/g, ''],
+  [/(?<=check passed); not checked: .*?(?= \(--verbose|$)/g, ''],
   [/(?<=\.before-)[\da-f]{8}/g, '<hash>'],
   // The leader determines the roles, and the order of the members in a plan.
   [/(?<=\b(leader|servers?|members?) )\d+((, | and )\d+\b)*|(?<=\bzk-?)\d\b/g, '<id>'],

@@ -10,7 +10,7 @@ describe('the comparison', () => {
     ['a time', 'since 2026-12-27T20:45:03Z', 'since 2031-01-02T03:04:05Z'],
     ['an undo id', 'undo 2026-12-27T20-44-49-542Z-data-repair', 'undo 2031-01-02T03-04-05-006Z-data-repair'],
     ['a journal id', 'undo 20270102T062310Z-znode-d842f335', 'undo 20310304T000000Z-znode-1234567d'],
-    ['skipped checks', '1 check passed (--verbose)', '7 checks passed, 1 not checked; set exec (--verbose)'],
+    ['skipped checks', '1 check passed (--verbose)', '7 checks passed; not checked: votes; set exec (--verbose)'],
     ['the leader and its uptime', 'leader 3 for 850 ms', 'leader 1 for 2 min'],
     ['an address', 'at 127.0.0.1:2181', 'at 192.0.2.10:23382'],
     ['zxids and sizes', 'log.f0 ends at 0xf9, 9 B, 7%', 'log.100000001 ends at 0x10000000a, 1.5 MiB, 93%'],

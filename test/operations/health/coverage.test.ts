@@ -2,12 +2,15 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { overviewOf } from '../../../src/ensemble/overview.ts'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
+import type { HealthResult } from '../../../src/operations/health/check.ts'
 import { checksOf } from '../../../src/operations/health/checks.ts'
 import { NO_DETAILS } from '../../../src/operations/health/details.ts'
 import { judge } from '../../../src/operations/health/judge.ts'
+import { chosenRules } from '../../../src/operations/health/limits.ts'
 import { memberToProbe } from '../../../src/operations/health/measure.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
 import { type HealthView, healthView } from '../../../src/operations/health/view.ts'
+import { notCheckedSummary } from '../../../src/render/health/not-checked.ts'
 import { type MemberEdit, RULE_CASES, type RuleCase, requests, sampled } from './rule-cases.ts'
 import { findings, limits } from './rule-views.ts'
 
@@ -110,6 +113,26 @@ test.each<[string, Partial<RuleCase>, boolean]>([
   ['only srvr is allowed, and no request was slow', withMax({}, 99), false],
 ])('decides whether to time a session if %s', (_when, one, timed) => {
   expect(memberToProbe(findings(one).view, { warn: 100, critical: 1000 }) !== undefined).toBe(timed)
+})
+
+test('--only is unanswered if any of its rules is undecided, even on one member', () => {
+  const isUnanswered = (one: Partial<RuleCase>, ...only: string[]) =>
+    checksOf(findings(one).view, chosenRules(only, []), limits, []).isUnanswered(only)
+  expect(isUnanswered({}, 'member-down', 'outstanding')).toBe(false)
+  expect(isUnanswered({}, 'member-down', 'backup-age')).toBe(true)
+  expect(isUnanswered({ members: { 1: { answer: null } } }, 'outstanding')).toBe(true)
+  expect(isUnanswered({}, 'disk-usage'), 'only one host is accessible').toBe(false)
+})
+
+test('the summary names subjects, and the members if it is not all', () => {
+  const unknown = (name: string, notCheckedOn?: string) => ({ code: `health.${name}`, status: 'unknown', notCheckedOn })
+  const checks = [
+    ...['backup-age', 'heap-tree', 'heap', 'next-start'].map((name) => unknown(name)),
+    ...['disk-usage', 'swapped', 'no-spare'].map((name) => unknown(name, 'server 2')),
+  ]
+  expect(notCheckedSummary({ checks, findings: [] } as unknown as HealthResult)).toEqual([
+    'not checked: restart, heap, backups; disks, quorum on server 2',
+  ])
 })
 
 test('a member that is down in a maintenance window is an answer to --only', () => {

@@ -79,21 +79,32 @@ test('after a change, failures come first, and only checks that passed completel
   expect(checksText(verified, verbose)).toContain('verified: a: fine\n')
 })
 
-test.each(Object.values(SETUP_GAPS))('"%s" is counted, unless a member has failed for another reason', (gap) => {
-  const texts = (where: string, options = style, reasons: string[] = [gap]): string[] => [
-    planText({ ...planned, plan: { ...planned.plan, notes: [`not checked: whether a; b: ${where}`] } }, options),
-    checksText(
-      ['a', 'b'].map((check) => ({ check, ok: null, detail: where, ...gapField(reasons) })),
-      options,
-    ),
-  ]
-  for (const text of texts(`servers 1, 2 (${gap})`)) {
-    expect(text.match(/^.*not checked.*$/gm)).toEqual([expect.stringMatching(/passed, 2 not checked/)])
-  }
-  for (const text of texts(`server 1 (${gap}); server 2 (ssh failed)`, style, [gap, 'ssh failed']))
-    expect(text).toContain('server 2 (ssh failed)')
-  for (const text of texts(`servers 1, 2 (${gap})`, verbose)) expect(text).toContain(gap)
-  expect(checksText([{ check: 'a', ok: false, detail: gap, ...gapField([gap]) }], style)).toBe(`FAILED: a: ${gap}\n`)
+test.each(Object.values(SETUP_GAPS))(
+  '"%s" shares the line of counts, unless a member has failed for another reason',
+  (gap) => {
+    const texts = (where: string, options = style, reasons: string[] = [gap]): string[] => [
+      planText({ ...planned, plan: { ...planned.plan, notes: [`not checked: whether a; b: ${where}`] } }, options),
+      checksText(
+        ['a', 'b'].map((check) => ({ check, ok: null, detail: where, ...gapField(reasons) })),
+        options,
+      ),
+    ]
+    for (const text of texts(`servers 1, 2 (${gap})`)) {
+      expect(text.match(/^.*not checked.*$/gm)).toEqual([expect.stringMatching(/passed; not checked: \w/)])
+    }
+    for (const text of texts(`server 1 (${gap}); server 2 (ssh failed)`, style, [gap, 'ssh failed']))
+      expect(text).toContain('server 2 (ssh failed)')
+    for (const text of texts(`servers 1, 2 (${gap})`, verbose)) expect(text).toContain(gap)
+    expect(checksText([{ check: 'a', ok: false, detail: gap, ...gapField([gap]) }], style)).toBe(`FAILED: a: ${gap}\n`)
+  },
+)
+
+test('a plan names each subject that was not checked once', () => {
+  const { noHost, noUnit, noExec } = SETUP_GAPS
+  const notes = [noHost, noUnit, noExec, noHost].map((gap) => `not checked: whether a; b: server 1 (${gap})`)
+  expect(planText({ ...planned, plan: { ...planned.plan, notes } }, style)).toContain(
+    '0 pre-checks passed; not checked: restart, disks, reboot, peer ports; to check more, ',
+  )
 })
 
 test('a verification has no labels and no standing reminder, and names the step that adds most', () => {
@@ -108,7 +119,7 @@ test('a verification has no labels and no standing reminder, and names the step 
   expect(checksText(verified, style).split('\n')).toEqual([
     'FAILED: the same configuration: server 3 does not answer',
     'verified: safe to stop server 4: it runs (stop it)',
-    'verified: 1 more check passed, 2 not checked; to check more, enable the AdminServer (--verbose for details)',
+    'verified: 1 more check passed; not checked: votes as planned, files on disk; to check more, enable the AdminServer (--verbose for details)',
     'next: once retired, delete server 4 from a.yaml',
     '',
   ])
@@ -122,7 +133,7 @@ test('the plan of a roll omits what every roll would say', () => {
     planText({ plan, refused: null, findings: [local] }, style)
       .split('\n')
       .slice(2),
-  ).toEqual(['  note:  0 pre-checks passed, 1 not checked (--verbose for details)', ''])
+  ).toEqual(['  note:  0 pre-checks passed; not checked: the target of the commands (--verbose for details)', ''])
   expect(planText({ plan, refused: null, findings: [{ ...local, severity: 'warning' }] }, style)).toContain('advance')
   expect(planText({ plan, refused: null, findings: [local] }, verbose)).toMatch(/advance.*loses: nothing.*undo: /s)
 })

@@ -16,7 +16,7 @@ const checks = [
 
 test('counts the checks, merges those that failed for one reason and does not repeat a finding', () => {
   expect(prechecksText(checks, { refused: null, findings: checks.flatMap(warningOf) }, style).split('\n')).toEqual([
-    'Pre-checks: 1 warned, 1 passed, 3 not checked; to check more, enable the AdminServer (--verbose for details)',
+    'Pre-checks: 1 warned, 1 passed; not checked: db.autocreate; to check more, enable the AdminServer (--verbose for details)',
     '  not checked  disks; ports: ssh failed',
     '',
   ])

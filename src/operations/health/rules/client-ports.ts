@@ -34,7 +34,7 @@ export function tlsIssues({ members }: Overview): readonly Issue[] {
 
 const REMEDIES: Readonly<Record<PortFault, string>> = {
   unreachable:
-    'Check the firewall or network policy, and the address on which the server listens. If this machine may reach only the AdminServer, pass --skip client-port to health check, or set "thresholds: {client-port: {warn: null, critical: null}}" in zkops.yaml.',
+    'Check the firewall or network policy, and the address on which the server listens. If this machine is not meant to reach the port, pass --skip client-port to health check, or set "thresholds: {client-port: {warn: null, critical: null}}" in zkops.yaml.',
   handshake:
     'Search the server log for "Failed to initialize a channel", and correct the location, password or type of ssl.keyStore or ssl.trustStore.',
   mismatch: `${tlsMismatch.explanation.remedy} If they are right, check the server's certificate and ssl.trustStore.`,
@@ -48,7 +48,7 @@ export const clientPort: Rule = rule({
   cause:
     'A firewall blocks the port, the server listens on another address, or it cannot load its TLS key store or trust store.',
   evidence:
-    'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails. A blocked port is a warning, and critical if it is blocked on all members. A TLS port that presents no certificate is critical, and one that fails with your TLS settings is a warning. A port that may be unpublished or at its connection limit is not checked.',
+    'The port, and the share of the members with that kind of port (plaintext or TLS) on which it fails. A blocked port is a warning, and critical if it is blocked on all members. A TLS port that presents no certificate is critical, and one that fails with your TLS settings is a warning. A port that may be unpublished, without a route from this machine or at its connection limit is not checked.',
   remedy: REMEDIES.unreachable,
   source: 'srvr or a TLS handshake on each client port in zkops.yaml, zoo.cfg, the membership and conf',
   needs: memberNeed('port', (member, { clientPorts }) => {
