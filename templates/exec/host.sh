@@ -39,14 +39,23 @@ memory_limits() {
   done <"$1/cgroup"
 }
 
-# Prints the mount point of $1 if that is a disk which neither fstab nor a mount unit names. The device must be visible,
-# because a container's host provides its mounts. Other file systems, such as ZFS, have their own ways to be mounted.
+# Whether the mount on $1, of the directory $2 of the device $3, repeats a directory that an earlier mount shows elsewhere.
+is_bind_mount() {
+  findmnt -rn -o TARGET,FSROOT,MAJ:MIN | while read -r target top number && [ "$target" != "$1" ]; do
+    [ "$number" = "$3" ] || continue
+    case $2/ in "${top%/}"/*) [ "${target%/}${2#"${top%/}"}" = "$1" ] || echo found ;; esac
+  done | grep -q found
+}
+
+# Prints the mount point of $1 if that is a disk or a bind mount which neither fstab nor a mount unit names. Its source must
+# be visible, because a container's host provides its mounts. Other file systems, such as ZFS, have their own ways to be mounted.
 manual_mount() {
   has_systemd || return 0
-  findmnt -rn -o TARGET,SOURCE,FSTYPE -T "$1" | {
-    read -r point device type
-    case $point:$type in *\\*) return ;; /?*:ext[34] | /?*:xfs) ;; *) return ;; esac
-    [ -b "$device" ] && ! findmnt --fstab -n "$point" >/dev/null || return
+  findmnt -rn -o TARGET,SOURCE,FSTYPE,FSROOT,MAJ:MIN -T "$1" | {
+    read -r point device type root disk
+    case $point in *\\* | /) return ;; esac
+    case $type in ext[34] | xfs) [ -b "$device" ] ;; *) false ;; esac || is_bind_mount "$point" "$root" "$disk" || return
+    ! findmnt --fstab -n "$point" >/dev/null || return
     [ "$(limited systemctl show -p FragmentPath -- "$point")" != FragmentPath= ] || printf "%s\n" "$point"
   }
 }

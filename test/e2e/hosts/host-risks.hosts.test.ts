@@ -41,6 +41,16 @@ describeOnHosts('a server under systemd', () => {
     expect(await ensemble.zkops(`health check ${ONLY}`)).toMatchObject({ exitCode: 0 })
   })
 
+  test('a bind mount that was made by hand is reported until fstab has it', OPTIONS, async () => {
+    const host = ensemble.host(1)
+    await host.must('cp -a /var/lib/zookeeper /srv/data; mount --bind /srv/data /var/lib/zookeeper')
+    const check = 'health check --only not-enabled'
+    expect(await output(check)).toContain('/var/lib/zookeeper is neither in /etc/fstab nor a mount unit')
+    await host.must("echo '/srv/data /var/lib/zookeeper none bind 0 0' >>/etc/fstab")
+    expect(await ensemble.zkops(check)).toMatchObject({ exitCode: 0 })
+    await host.must(': >/etc/fstab; umount -l /var/lib/zookeeper')
+  })
+
   test.runIf(FULL)('a unit that is enabled only until the next boot is reported', OPTIONS, async () => {
     const host = ensemble.host(1)
     await host.must(`printf '[Install]\\nWantedBy=multi-user.target\\n' >>/etc/systemd/system/zookeeper.service
