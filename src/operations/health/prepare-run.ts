@@ -9,7 +9,6 @@ import type { Finding } from '../../support/finding.ts'
 import type { CheckOptions } from './check.ts'
 import { chosenRules, type LimitsOf, limitsFrom } from './limits.ts'
 import type { Rule } from './rule.ts'
-import { backupAge } from './rules/backups.ts'
 import { clientPort } from './rules/client-ports.ts'
 
 export interface Run {
@@ -39,9 +38,7 @@ export async function prepareRun(options: CheckOptions): Promise<Run> {
   // Switching off both thresholds of client-port is the same as skipping the rule.
   const probesPorts = limits(clientPort).warn !== null || limits(clientPort).critical !== null
   const skip = probesPorts ? options.skip : [...options.skip, clientPort.code]
-  const rules = chosenRules(options.only, skip)
-    .filter((rule) => rule.perMember || options.server === undefined)
-    .filter((rule) => rule !== backupAge || repository !== undefined)
+  const rules = chosenRules(options.only, skip).filter((rule) => rule.perMember || options.server === undefined)
 
   const ensembleFile = stateFileFor(target, options.state) ?? null
   const file = stateFileFor(target, options.state, options.server) ?? null

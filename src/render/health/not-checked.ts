@@ -38,6 +38,7 @@ const SUBJECTS: readonly (readonly [subject: string, rules: RegExp])[] = [
   ['interruptions', /^leader-|^(elections|restarted|sessions-collapse)$/],
   ['clocks', /^clock-/],
   ['releases', /^(release|versions)-/],
+  ['membership', /^(config|role|members)-differ$|-id$|^(learners-stuck|init-limit|domain-majority)$/],
   ['quorum', /./],
 ]
 
