@@ -20,6 +20,8 @@ export const SETUP_GAPS = {
   noUnit: 'no systemd unit shows how it is started',
   noMemory: 'its memory limit was not read',
   noMounts: 'the mounts of its directories were not read',
+  noInputs: 'the files of a container are not compared with those of its start',
+  hiddenInputs: 'some files of its start are hidden from this user',
   noLauncher: 'no launcher shows the next command line',
   hiddenFlags: 'a wrapper script, a file or a variable that zkops cannot evaluate may add JVM flags',
   ownRestart: 'the restart command can change the JVM flags',

@@ -75,16 +75,6 @@ describe_output() {
   [ -z "$output" ] || { section output "$output"; opens "$output"; }
 }
 
-# Prints the directories in which the unit $1 may write although it has ProtectSystem=strict.
-writable_roots() (
-  set -f
-  printf "%s\n" /home /root /tmp /var/tmp /dev
-  for root in $(fact "$1" ReadWritePaths) $(fact "$1" BindPaths | tr : " "); do readlink -m "/${root#*/}"; done
-  for kind in State:/var/lib Logs:/var/log Cache:/var/cache Runtime:/run; do
-    for root in $(fact "$1" "${kind%:*}Directory"); do readlink -m "${kind#*:}/${root%%:*}"; done
-  done
-)
-
 # Prints those of the units in $1 that systemd cannot load. It adds slices and targets by itself, and those need no query.
 missing_units() (
   set -f
@@ -99,16 +89,12 @@ missing_units() (
 # Describes what the next start of "process" needs besides its configuration and its data.
 describe_launch() {
   describe_output "$written"
-  opens_lines "$(words "$process/cmdline" | sed -n "s/^-Dcom.sun.management.jmxremote.password.file=//p")"
   # shellcheck disable=SC2012 # Only ls shows the targets of all descriptors at once.
   { section jars; ls -l "$process/fd" | sed -n "s|.*/\([^/]*[.]jar\).*|\1|p"; }
   for service in $service_names; do
     look_up "$service" server
     [ "/proc/$fact_value" = "$process" ] || continue
-    look_up "$service" ExecStart; opens "${fact_value%% *}"
     look_up "$service" Requires
     section missing-units; missing_units "$fact_value"
-    look_up "$service" ProtectSystem
-    [ "$fact_value" != strict ] || { section writable; writable_roots "$service"; }
   done
 }

@@ -62,7 +62,7 @@ show_units() {
     -p NRestarts,InactiveExitTimestamp,ActiveExitTimestampMonotonic,ExecMainStartTimestampMonotonic,ExecMainExitTimestampMonotonic \
     -p Type,RemainAfterExit,Transient,MainPID,ControlPID,ControlGroup,PIDFile,ExecStart,ExecStartEx,WorkingDirectory \
     -p WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,MemoryMax \
-    -p Requires,ProtectSystem,ReadWritePaths,BindPaths,StateDirectory,LogsDirectory,CacheDirectory,RuntimeDirectory \
+    -p Requires,ExecStartPre \
     -p User,Group,SupplementaryGroups,DynamicUser,Environment,EnvironmentFile,EnvironmentFiles -- "$@"
 }
 judge_services() { printf "%s\n" "$servers" "$1" | awk "$services_awk"; }

@@ -273,6 +273,7 @@ BEGIN {
   value = substr($0, length(key) + 2)
   if (key == "EnvironmentFile") key = "EnvironmentFiles"
   if (key == "ExecStart") { sub(/^[{] path=[^;]*; argv[^=]*=/, "", value); sub(/ ; ignore_errors=.*/, "", value) }
+  if (key == "EnvironmentFiles" && sub(/ [(]ignore_errors=no.*/, "", value)) P["RequiredFiles"] = P["RequiredFiles"] value "\n"
   if (key == "EnvironmentFiles") sub(/ [(]ignore_errors=.*/, "", value)
   P[key] = key ~ /^(ExecStart|EnvironmentFiles)$/ && value != "" ? P[key] value "\n" : value
   next

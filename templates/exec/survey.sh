@@ -1,7 +1,7 @@
 #!/bin/sh
 # Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS INSTALLATION [PATH...]
 # Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs, and INSTALLATION the whole record
-# of the installation. The script only reads. It follows account.sh, processes.sh, and either installation.sh, neighbours.sh, unmounted.sh and host.sh, or container.sh.
+# of the installation. The script only reads. It follows account.sh, processes.sh, and either installation.sh, neighbours.sh, unmounted.sh, host.sh and inputs.sh, or container.sh.
 # Each PATH is a further file that the server would open.
 # "section" and "try" come from src/net/remote/frame.ts, and src/hosts/survey/parse.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC2154,SC3013 # Process directories have plain names, and every shell has -ef.
@@ -270,6 +270,7 @@ for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
 done
 case "|$seen|" in *"|$conf|"*) ;; *) describe "$conf" ;; esac
 
+[ -z "$process" ] || describe_inputs
 section installation
 if [ -z "$process" ] || [ -n "$thorough" ]; then describe_start "$started" "$process"; fi
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { ROOT } from '../helpers/cli/run.ts'
 
 const TOPICS = [
-  ...'log snapshot config data quorum inspect znode health ensemble'.split(' '),
+  ...'log snapshot config data quorum inspect znode preflight health ensemble'.split(' '),
   ...'diagnose roll member install reconfig recover sandbox backup demo meta'.split(' '),
 ]
 

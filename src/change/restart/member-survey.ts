@@ -1,12 +1,11 @@
 /* Surveys the host of a member. Its paths come from the inventory, the sandbox or the server, in that order. */
 
-import type { Obstacle } from '../../hosts/launcher/launcher.ts'
-import type { NextCommand } from '../../hosts/launcher/next-command.ts'
+import type { Texts } from '../../hosts/launcher/launcher.ts'
 import { isLocalHost } from '../../hosts/member-host.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../hosts/survey/survey.ts'
+import type { StartProbes } from '../../hosts/trial/examine.ts'
 import { serverFiles } from '../../sandbox/files.ts'
-import { rethrowIfFatal } from '../../support/errors.ts'
 import type { RestartEnv } from './commands.ts'
 import { actionMember, type RollMember } from './view.ts'
 
@@ -29,17 +28,13 @@ export async function surveyOf(
   return surveyOrFailure(result)
 }
 
-/** Predicts the command line of a running member's next start. Undefined if its supervisor has no launcher to ask. */
-export async function nextCommandFor(
+/** Examines the next start of a running member, with the `planned` files. Empty if its supervisor has no launcher to ask. */
+export async function startProbesFor(
   member: RollMember,
   survey: Survey | undefined,
   { actions, signal }: Pick<RestartEnv, 'actions' | 'signal'>,
-): Promise<NextCommand | Obstacle | undefined> {
-  if (survey?.process === undefined) return undefined
-  try {
-    return await actions.supervisor(actionMember(member)).nextCommand?.(survey, signal)
-  } catch (error) {
-    rethrowIfFatal(error)
-    return (error as Error).message
-  }
+  planned?: Texts,
+): Promise<StartProbes> {
+  if (survey?.process === undefined) return {}
+  return (await actions.supervisor(actionMember(member)).probeStart?.(survey, { planned, signal })) ?? {}
 }

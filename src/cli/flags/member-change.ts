@@ -32,7 +32,15 @@ export const MEMBER_CHANGE = {
   }),
   accept: Flags.string({
     summary: 'Risk to accept.',
-    options: ['downtime', 'older-data', 'user', 'jvm-flags', 'unverified-executor'],
+    options: [
+      'downtime',
+      'older-data',
+      'user',
+      'jvm-flags',
+      'config.rejected',
+      'config.jvm-flag-invalid',
+      'unverified-executor',
+    ],
     helpValue: '<risk>',
     ...COMMA_SEPARATED,
   }),

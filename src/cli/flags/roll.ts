@@ -26,6 +26,7 @@ const RISKS = [
   'client-port',
   'user',
   'jvm-flags',
+  'untested-start',
   'heap',
   'same-container',
   'secret-readable',

@@ -98,6 +98,7 @@ function checkOptions(flags: HealthFlags, signal: AbortSignal): Omit<Parameters<
     warn,
     critical,
     output: readerOf(flags),
+    effort: effortOf(flags),
     remindMs: flags.changes ? (flags.remind ?? DAY_MS) : undefined,
     state,
     server: flags.member,
@@ -117,6 +118,11 @@ function readerOf(flags: HealthFlags): string {
   const job = jobKind(flags)
   if (job === undefined) return 'plain'
   return process.stdout.isTTY ? `${job} terminal` : job
+}
+
+function effortOf(flags: HealthFlags): 'full' | 'scheduled' | 'monitor' {
+  if (flags.format === 'nagios') return 'monitor'
+  return jobKind(flags) === undefined ? 'full' : 'scheduled'
 }
 
 function jobKind(flags: HealthFlags): string | undefined {

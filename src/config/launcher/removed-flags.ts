@@ -16,8 +16,9 @@ const REMOVED: readonly (readonly [java: number, names: RegExp])[] = [
   [11, /^(UseGCLogFileRotation|NumberOfGCLogFiles|GCLogFileSize|ExplicitGCInvokesConcurrentAndUnloadsClasses)$/],
   [11, /^(UseFastAccessorMethods|UseCGroupMemoryLimitForHeap|-Xincgc|-d64)$/],
   [17, /^(UseConcMarkSweepGC|(Use)?CMS\w+|UseParallelOldGC|(Max)?PermSize|AggressiveOpts|PrintSafepointStatistics)$/],
-  [21, /^UseBiasedLocking$/],
-  [25, /^MaxRAMFraction$/],
+  [21, /^(UseBiasedLocking|BiasedLocking\w+)$/],
+  [25, /^((Max|Min|Initial)RAMFraction|ScavengeBeforeFullGC)$/],
+  [25, /^-Djava\.security\.manager(=(?!disallow$).*)?$/],
 ]
 
 export function removedFlags(fields: readonly Field[]): readonly RemovedFlag[] {

@@ -1,8 +1,8 @@
 /*
  * The results of the preflight checks. A `no` refuses the change, and an `unknown` lets it proceed.
  *
- * This directory is the pure part of the preflight. A `yes` comes only from `passIfExamined`, which takes everything
- * that the question needs, and returns `unknown` if one of these was not examined. operations/ensemble/preflight.ts
+ * This directory is the pure part of the preflight. A `yes` comes from proof.ts or from `passIfExamined`, which takes all
+ * that the question needs, and returns `unknown` if one of these was not examined. operations/preflight/preflight.ts
  * adds the probes and the data comparison. In operations/, roll/checks/preflight.ts and reconfig/checks/host-checks.ts
  * say which members a change depends on. Add a new check there, not to a command.
  */
@@ -21,6 +21,7 @@ export const QUESTIONS = {
   membership: 'zoo.cfg has the expected membership',
   access: 'the server can read its configuration',
   launcher: 'the next start has the same JVM flags',
+  start: 'the server starts again',
   'data-directory': 'the data directory has its data',
   'data-files': 'the release accepts the data directory',
   replay: 'a start replays the whole transaction log',
@@ -32,6 +33,7 @@ export const QUESTIONS = {
   'quorum-tls': 'quorum TLS handshakes succeed',
   'client-tls': 'the client TLS stores can be opened',
   logins: 'SASL logins can succeed',
+  paths: 'the members reach each other',
   data: 'the members have the same data',
 } as const
 
@@ -42,6 +44,7 @@ export const REFUSALS = {
   'config.rejected': 'config',
   'config.jvm-flag-invalid': 'config',
   'jvm-flags': 'jvm-flags',
+  'untested-start': 'config',
   membership: 'membership',
   'empty-data': 'forgetful',
   'moved-data': 'forgetful',
@@ -51,6 +54,7 @@ export const REFUSALS = {
   'quorum-tls': 'quorum-tls',
   'client-port': 'stores',
   login: 'config',
+  'blocked-path': 'blocked-path',
   'data-differs': 'data-differs',
 } as const satisfies Record<string, CodeName<'refused'>>
 
@@ -69,16 +73,28 @@ export interface FaultOutcome {
   readonly stop?: UnsafeStop
   /** This change does not depend on the fault, or repairs it. */
   readonly tolerated?: boolean
+  /** The inputs of its start that have changed. */
+  readonly inputs?: readonly string[]
 }
 
+/** Why a member will start again: see proof.ts. */
+export type Proof = 'unchanged' | 'tried' | 'modelled'
+
 export type Outcome =
-  | { readonly answer: 'yes'; readonly examined: readonly string[]; readonly warning?: string | undefined }
+  | {
+      readonly answer: 'yes'
+      readonly examined: readonly string[]
+      readonly warning?: string | undefined
+      readonly proof?: Proof
+    }
   /** `hasFailed` means that the check itself ended with an error. */
   | {
       readonly answer: 'unknown'
       readonly why: string
       readonly warning?: string | undefined
       readonly hasFailed?: true
+      /** The changed inputs of its start for which nothing vouches. */
+      readonly inputs?: readonly string[]
     }
   | FaultOutcome
 
@@ -99,7 +115,6 @@ export const checkItem = (subject: string, isExamined: boolean, gap: string): Ch
 
 /**
  * The outcome of a check that found no fault: `yes` if there are items and all were examined, and otherwise `unknown`.
- * This is the only function that returns `yes`.
  */
 export function passIfExamined(items: readonly CheckItem[], warning?: string): Outcome {
   const why = items.length === 0 ? 'nothing was examined' : items.find(({ gap }) => gap !== undefined)?.gap

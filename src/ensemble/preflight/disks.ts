@@ -6,7 +6,6 @@ import { onMemberHost } from '../../support/advice.ts'
 import { type CommandTarget, memberCommand } from '../member-command.ts'
 import { no, type Outcome, passIfExamined, unknown } from './answer.ts'
 import { accessRemedy, type DataEvidence, directoryCheckItems, gapsOf, NOT_LISTED, startEvidenceOf } from './data.ts'
-import { protectedDirectoryFault } from './unit.ts'
 
 export function judgeDisks(evidence: DataEvidence, target: CommandTarget | undefined): Outcome {
   const { id, survey } = evidence
@@ -22,9 +21,6 @@ export function judgeDisks(evidence: DataEvidence, target: CommandTarget | undef
         : purgeRemedy(id, target)
     return no('disk', `server ${id} ${obstacle.problem}`, remedy)
   }
-
-  const unitFault = protectedDirectoryFault(id, survey)
-  if (unitFault !== undefined) return unitFault
 
   const { outputFile } = survey
   if (outputFile?.writable.answer === 'no') {

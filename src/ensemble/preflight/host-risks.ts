@@ -8,6 +8,7 @@ import { HEAP_REMEDY, heapExcess } from '../../config/profiles/memory.ts'
 import type { Unit } from '../../datadir/installation/record.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { type VolumeKind, volumeKindOf } from '../../hosts/survey/mounts.ts'
+import type { Trial } from '../../hosts/trial/trial.ts'
 import { MOUNT_NAMED_VOLUME } from '../../support/advice.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { call } from '../../support/shell-words.ts'
@@ -41,6 +42,16 @@ export function startsAtBoot({ units = [], hasUndecidedUnits, dataDir, dataLogDi
     problem: `${unit.name} is not enabled, so the server does not start at boot`,
     remedy: `On its host, run: sudo ${enableCommand(unit)}`,
     evidence: { unit: unit.name },
+  }
+}
+
+export function bootTrialRisk(trial: Trial | undefined): Risk | undefined {
+  if (trial?.result !== 'failed') return undefined
+  return {
+    answer: 'no',
+    problem: `the server does not start after a boot has emptied /run and /tmp: ${trial.error}`,
+    remedy: 'Let systemd create what it needs, with RuntimeDirectory= in its unit or a rule in /etc/tmpfiles.d.',
+    evidence: { error: trial.error },
   }
 }
 

@@ -1,4 +1,4 @@
-/* Checks whether a member will start, rejoin and serve, using only the survey of its host. Pure. */
+/* Checks whether a member will start, rejoin and serve, from the survey of its host and the probes of its start. Pure. */
 
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
@@ -27,9 +27,10 @@ import { type DataEvidence, hasData, roleOf, UNKNOWN_USER } from './data.ts'
 import { judgeDataDirectory } from './data-directory.ts'
 import { judgeDataFiles } from './data-files.ts'
 import { judgeDisks } from './disks.ts'
-import { heapFits, type RiskVerdict, startsAtBoot, volumesLast } from './host-risks.ts'
+import { bootTrialRisk, heapFits, type RiskVerdict, startsAtBoot, volumesLast } from './host-risks.ts'
 import { judgeLauncher, type LauncherEvidence } from './launcher.ts'
 import { judgeMembership } from './membership.ts'
+import { judgeStart } from './proof.ts'
 import { judgeAccess } from './start-files.ts'
 
 export interface MemberEvidence extends LauncherEvidence {
@@ -80,6 +81,7 @@ export function judgeMember(
     ...checkConfiguration(member),
     ...checkData(member, target),
     ...checkMembershipStorage(member),
+    ['start', ifStartKnown(next, (start) => judgeStart(evidence, start))] as const,
     ...checkHost(member),
   ]
   return results.map(([question, outcome]) => ({ ...outcome, question, server: evidence.id }))
@@ -96,10 +98,13 @@ interface ExaminedMember {
 type CheckResults = ReadonlyMap<Question, Outcome>
 
 function checkConfiguration({ evidence, next, data }: ExaminedMember): CheckResults {
-  const { id, release } = evidence
+  const { id, release, trial } = evidence
+  const config = ifStartKnown(next, (start) => judgeConfig(start, id, release, myidOf(evidence, start.survey)))
+  // A trial start settles what the model of the parser leaves open.
+  const isSettled = trial?.result === 'started' && config.answer !== 'no'
   return new Map([
     ['access', accessOutcome(evidence, next, data)],
-    ['config', ifStartKnown(next, (start) => judgeConfig(start, id, release, myidOf(evidence, start.survey)))],
+    ['config', isSettled ? passIfExamined([{ subject: 'zoo.cfg' }]) : config],
     ['membership', ifStartKnown(next, (start) => judgeMembership(evidence, start))],
     ['launcher', ifStartKnown(next, (start) => judgeLauncher(evidence, start))],
   ])
@@ -141,7 +146,7 @@ function checkHost({ evidence, next }: ExaminedMember): CheckResults {
       return passIfExamined([{ subject: 'its host' }], warning)
     })
   const results = new Map<Question, Outcome>([
-    ['boot', ask(startsAtBoot)],
+    ['boot', ask((survey) => bootTrialRisk(evidence.bootTrial) ?? startsAtBoot(survey))],
     ['volume', ask(volumesLast)],
   ])
   // A roll that sets the heap judges the new size itself.

@@ -1,17 +1,17 @@
 /* Checks that a member's launcher will start Java, and pass the flags that the running server has. Pure. */
 
 import { redactJvmFlag } from '../../config/disclosure.ts'
-import { type FlagChange, flagChanges } from '../../hosts/launcher/flag-changes.ts'
-import { isObstacle, type Obstacle } from '../../hosts/launcher/launcher.ts'
-import type { NextCommand } from '../../hosts/launcher/next-command.ts'
+import { type FlagChange, type FlagChanges, flagChanges } from '../../hosts/launcher/flag-changes.ts'
+import { isObstacle } from '../../hosts/launcher/launcher.ts'
 import { isAfterStart, type NextStart } from '../../hosts/survey/next-start.ts'
+import type { StartProbes } from '../../hosts/trial/examine.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 
-export interface LauncherEvidence {
+export interface LauncherEvidence extends StartProbes {
   readonly id: number
-  /** The command line of the next start, or why it is unknown. It is predicted only for a member that will restart. */
-  readonly nextCommand?: NextCommand | Obstacle | undefined
+  /** A change will install other files first. */
+  readonly isPlanned?: boolean | undefined
   /** The names of the flags that the change itself sets or removes, such as `-Xmx`. */
   readonly changedFlags?: readonly string[] | undefined
 }
@@ -33,19 +33,25 @@ function fatalFlagFault(id: number, { survey, config }: NextStart): Outcome | un
   return no('config.jvm-flag-invalid', problem, 'Correct the flag')
 }
 
-/** Compares the next command line with the running one. A lost flag is a fault, and a new value is a warning. */
-export function judgeNextFlags(
-  { id, nextCommand = SETUP_GAPS.noLauncher, changedFlags = [] }: LauncherEvidence,
+/** Undefined unless both command lines are known. */
+export function nextFlagChanges(
+  { nextCommand, changedFlags = [] }: LauncherEvidence,
   { survey, config }: NextStart,
-): Outcome {
-  if (survey.process === undefined) return unknown(SETUP_GAPS.noProcess)
-  if (isObstacle(nextCommand)) return unknown(nextCommand)
-  if (!survey.flagsComplete) return unknown(SETUP_GAPS.noEnvironment)
-
+): FlagChanges | undefined {
+  if (nextCommand === undefined || isObstacle(nextCommand) || !survey.flagsComplete) return undefined
   // A setting in zoo.cfg takes the place of its system property.
   const settingNames = [...config.settings.keys()].map((key) => `-Dzookeeper.${key}`)
-  const ignoredNames = [...changedFlags, ...settingNames, ...nextCommand.unpredictedNames]
-  const { lost, changed, added } = flagChanges(survey.flags, nextCommand, ignoredNames)
+  return flagChanges(survey.flags, nextCommand, [...changedFlags, ...settingNames, ...nextCommand.unpredictedNames])
+}
+
+/** Compares the next command line with the running one. A lost flag is a fault, and a new value is a warning. */
+export function judgeNextFlags(evidence: LauncherEvidence, next: NextStart): Outcome {
+  const { id, nextCommand = SETUP_GAPS.noLauncher } = evidence
+  if (next.survey.process === undefined) return unknown(SETUP_GAPS.noProcess)
+  if (isObstacle(nextCommand)) return unknown(nextCommand)
+  if (!next.survey.flagsComplete) return unknown(SETUP_GAPS.noEnvironment)
+
+  const { lost, changed, added } = nextFlagChanges(evidence, next)!
   const differs = lost.length + changed.length + added.length > 0
   if (differs && nextCommand.isPartial) return unknown(SETUP_GAPS.hiddenFlags)
 
@@ -53,14 +59,10 @@ export function judgeNextFlags(
   if (lost.length > 0) {
     const otherChanges = changes === '' ? '' : `, and change ${changes}`
     const problem = `server ${id} would lose the JVM flags ${lost.map(lossText).join(', ')}${otherChanges}`
-    return no('jvm-flags', problem, KEEP_FLAGS)
+    return { ...no('jvm-flags', problem, KEEP_FLAGS), starts: true }
   }
-  const additions = added.map(redactJvmFlag).join(' ')
   return passIfExamined(
-    [
-      checkItem('the next command line', added.length === 0, `it adds ${additions}, which only Java can validate`),
-      checkItem('the restart command', !nextCommand.mayChange, SETUP_GAPS.ownRestart),
-    ],
+    [checkItem('the next command line', !nextCommand.mayChange, SETUP_GAPS.ownRestart)],
     changes === '' ? undefined : `the restart changes the JVM flags of server ${id}: ${changes}`,
   )
 }

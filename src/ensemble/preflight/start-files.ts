@@ -6,10 +6,10 @@ import { configuredStores, filesOfStore } from '../../config/security/configured
 import { jaasPath } from '../../config/security/login-section.ts'
 import { denials, MAKE_READABLE, type ReadAccess } from '../../config/security/store.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
-import { isAfterStart, isUnknownStart, type NextStart, type UnknownStart } from '../../hosts/survey/next-start.ts'
+import { isUnknownStart, type NextStart, type UnknownStart } from '../../hosts/survey/next-start.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { checkItem, no, type Outcome, passIfExamined } from './answer.ts'
-import { dependencyFault, programFault } from './unit.ts'
+import { dependencyFault } from './unit.ts'
 
 export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
 
@@ -61,22 +61,6 @@ export function unreadable(id: number, survey: Survey, wanted: readonly string[]
   return denied.length === 0 ? undefined : `server ${id} ${denied.join('; it ')}`
 }
 
-const JMX_FLAG = '-Dcom.sun.management.jmxremote.'
-const READ_OR_WRITE_BY_OTHERS = 0o066
-
-/** Java does not start if others may read its JMX password file. A file that the running server has accepted is no fault. */
-export function jmxPasswordFault(id: number, survey: Survey): Outcome | undefined {
-  const flagValue = (name: string): string | undefined =>
-    survey.flags.findLast((flag) => flag.startsWith(`${JMX_FLAG}${name}=`))?.replace(/^[^=]*=/, '')
-  const path = flagValue('password.file')
-  if (path === undefined || flagValue('port') === undefined || flagValue('authenticate') === 'false') return undefined
-  const file = survey.paths.get(path)
-  if (file === undefined || !isAfterStart(survey, file.changedMs)) return undefined
-  if ((file.mode & READ_OR_WRITE_BY_OTHERS) === 0 && file.readable.answer !== 'no') return undefined
-  const problem = `Java would not start on server ${id}: the JMX password file ${path} must be readable by the server's user alone`
-  return no('config.rejected', problem, "Give it to the server's user, with the mode 600")
-}
-
 /**
  * Checks that the server can read its configuration and security files. If exec cannot read zoo.cfg, `next` is the
  * reason for that. The file's mode may still be known, so denials are checked first.
@@ -87,7 +71,7 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | Unknow
   if (!isUnknownStart(next)) paths.push(...securityFiles(next, release), ...passwordFiles(next, release))
   const problem = unreadable(id, survey, paths)
   if (problem !== undefined) return no('config.rejected', problem, MAKE_READABLE)
-  const startFault = programFault(id, survey) ?? dependencyFault(id, survey) ?? jmxPasswordFault(id, survey)
+  const startFault = dependencyFault(id, survey)
   if (startFault !== undefined) return startFault
   if (isUnknownStart(next)) return passIfExamined([{ subject: 'zoo.cfg', gap: next }])
 

@@ -13,6 +13,8 @@ import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { makeDirectories } from '../../support/owner/fs.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import type { EnsembleName } from '../identity.ts'
+import type { Proof } from '../preflight/answer.ts'
+import type { PendingChange } from '../preflight/pending.ts'
 import { ALERT_TIMES, isValidState, type VERDICTS } from './validate.ts'
 
 const FORMAT_VERSION = 1
@@ -41,6 +43,18 @@ export interface StoredSample {
   readonly process?: StoredProcess | undefined
   /** The `host:port` of each client port that the checking machine has reached without a relay. */
   readonly reachedPorts?: readonly string[] | undefined
+  readonly assessment?: StoredAssessment | undefined
+}
+
+/** The costly checks of a member's next start have found no fault. */
+export interface StoredAssessment {
+  readonly at: string
+  /** A hash of what they have examined. */
+  readonly inputs: string
+  readonly proof?: Proof | undefined
+  readonly pending: readonly PendingChange[]
+  /** Some of them ran out of time. */
+  readonly isUnfinished: boolean
 }
 
 interface StoredProcess {

@@ -53,8 +53,9 @@ const isTimestamp = (value: unknown): boolean => typeof value === 'string' && !N
 
 function isStoredSample(value: unknown): boolean {
   if (!isObject(value) || !isObject(value.metrics)) return false
-  const { at, grown = {}, reachedPorts = [] } = value
+  const { at, grown = {}, reachedPorts = [], assessment = { pending: [] } } = value
   if (!Array.isArray(reachedPorts)) return false
+  if (!isObject(assessment) || !isListOf(assessment.pending, isObject)) return false
   if ((at !== undefined && !isTimestamp(at)) || !isRecordOf(grown, isGrowthList)) return false
   return value.highestZxid === null || isZxid(value.highestZxid)
 }

@@ -67,7 +67,7 @@ export async function hostLauncher(
     environment,
     carriers: (isHeap) => carriersOf(program, unit, flagFiles, isHeap),
     ask: async (edits) => (await traceLauncher(host, edits)).command,
-    tryJava: (flags) => tryJava(host, command.java, flags, environment),
+    tryJava: async (flags) => (await tryJava(host, command.java, flags, environment)).complaint,
   }
 }
 

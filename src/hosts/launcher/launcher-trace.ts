@@ -42,8 +42,8 @@ const DAEMON_OPTION = /(?<!\S)-daemon(?!\S)/g
 const NO_CONFIG = '/dev/null/zookeeper.properties'
 
 const SHOWN_COMPLAINT_LINES = 2
-/** Reads PATH from standard input, and runs `java FLAGS -version`. After a failure, the last line has the exit code. */
-const TRY_JAVA = 'read -r -d "" entry; export "$entry:$PATH"; cd /; "$0" "$@" -version 2>&1 || echo "failed $?"'
+/** Reads PATH from standard input, and runs `java FLAGS -version`. The last line has the exit code. */
+const TRY_JAVA = 'read -r -d "" entry; export "$entry:$PATH"; cd /; "$0" "$@" -version 2>&1; echo "exit $?"'
 
 /** Finds out what the launcher would read and start if its files had these edits. */
 export async function traceLauncher(host: LauncherHost, edits: Texts): Promise<LauncherTrace> {
@@ -90,19 +90,18 @@ export function commandIn(lines: readonly string[], variables: Variables): JavaC
   }
 }
 
-/** Starts Java with these flags and no program. Returns its error message if it rejects a flag. */
+/** Starts Java with these flags and no program. `complaint` is its error message if it rejects a flag. */
 export async function tryJava(
   host: LauncherHost,
   java: string,
   flags: readonly string[],
   environment: Variables,
-): Promise<string | undefined> {
+): Promise<{ readonly hasStarted: boolean; readonly complaint?: string }> {
   const entries = entriesOf({ PATH: environment.PATH ?? '/usr/bin' })
   const lines = await runBash(host, asUser(host.caller), [TRY_JAVA, java, ...flags], entries)
   // Java exits with 1 if it rejects a flag. Other failures, such as a missing program, say nothing about the flags.
-  if (lines.at(-1) !== 'failed 1') return undefined
-  const complaint = lines.slice(0, -1)
-  return complaint.slice(0, SHOWN_COMPLAINT_LINES).join(': ')
+  if (lines.at(-1) !== 'exit 1') return { hasStarted: lines.at(-1) === 'exit 0' && lines.length > 1 }
+  return { hasStarted: false, complaint: lines.slice(0, -1).slice(0, SHOWN_COMPLAINT_LINES).join(': ') }
 }
 
 const asUser = ({ account }: Caller): string => call('as_account', account.join(' '))

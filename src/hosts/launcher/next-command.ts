@@ -12,10 +12,12 @@ import type { Subject } from '../supervisor/subject.ts'
 import { startsOnly, writtenUnit } from '../supervisor/written.ts'
 import type { RemoteFile, Survey } from '../survey/model.ts'
 import { isOpenToOthers } from '../survey/next-start.ts'
+import { javaVersionIn } from '../survey/process.ts'
 import { type Caller, loadedCaller, shellCaller } from './caller.ts'
 import { debianProgram } from './host-launcher.ts'
+import { harmlessFlags } from './java-trial.ts'
 import { isObstacle, type JavaCommand, NO_EDITS, type Obstacle } from './launcher.ts'
-import { commandIn, type LauncherHost, needsRoot, type Program, traceLauncher } from './launcher-trace.ts'
+import { commandIn, type LauncherHost, needsRoot, type Program, traceLauncher, tryJava } from './launcher-trace.ts'
 import type { Variables } from './service.ts'
 import type { Account } from './service-facts.ts'
 
@@ -30,6 +32,10 @@ export interface NextCommand {
   readonly isPartial: boolean
   /** A command of the user restarts the server, and may first change its files or its environment. */
   readonly mayChange: boolean
+  /** The version of the Java that it calls, if that names one. */
+  readonly javaVersion?: string | undefined
+  /** What that Java says about the flags, as far as they are harmless to try. Undefined unless it was asked. */
+  readonly javaVerdict?: { readonly complaint: string | undefined } | undefined
 }
 
 /** A settings file can test the launcher's argument, to set flags for `start` that `print-cmd` does not show. */
@@ -45,7 +51,8 @@ export async function nextCommandOf(
   const traced = caller && (await trace({ caller, survey, route: subject, signal }))
   if (caller === undefined || traced === undefined) return SETUP_GAPS.noLauncher
 
-  const { program, command } = traced
+  const { host, command } = traced
+  const { program } = host
   const written = (subject.commands.restart ?? subject.commands.start)?.command
   // Without a service and a written command, zkops itself calls the launcher.
   const callerText = caller.serviceProgram ?? written ?? program.path
@@ -54,11 +61,14 @@ export async function nextCommandOf(
   const hasOpaqueFile = survey.launchers.some(({ status, content }) => status !== 'read' || READS_ACTION.test(content))
   const hasOpaqueInput = caller.hasUnreadVariables === true || command.flags.some((flag) => flag.startsWith('@'))
   const environment = caller.environment(NO_EDITS)
+  const { exists, ...java } = await examineJava(command.java, environment, survey, subject, signal)
+  const asksJava = exists && (survey.inputs?.changed.length ?? 0) > 0
   return {
+    ...java,
+    javaVerdict: asksJava ? await javaVerdict(host, command, environment) : undefined,
     kind: program.kind,
     flags: command.flags,
     environment,
-    unpredictedNames: await namesOfJavaWrapper(command.java, environment, survey, subject, signal),
     isPartial: !isFollowed || hasOpaqueFile || hasOpaqueInput,
     mayChange: written !== undefined && (caller.serviceProgram === undefined || !startsOnly(written)),
   }
@@ -92,19 +102,36 @@ async function nextCaller(survey: Survey, subject: Subject, signal: AbortSignal)
 
 async function trace(
   host: Omit<LauncherHost, 'program'>,
-): Promise<{ readonly program: Program; readonly command: JavaCommand } | undefined> {
+): Promise<{ readonly host: LauncherHost; readonly command: JavaCommand } | undefined> {
   const { caller, survey, route, signal } = host
   if (caller.javaLine !== undefined) {
     const command = commandIn([caller.javaLine], caller.environment(NO_EDITS))
-    return command && { program: { kind: 'java', path: command.java }, command }
+    const isRoot = caller.account[0] === '0'
+    const tester = isRoot ? { ...caller, account: NOBODY } : caller
+    return command && { host: { ...host, caller: tester, program: { kind: 'java', path: command.java } }, command }
   }
   const program = (await debianProgram(caller, route, signal)) ?? caller.launcher
   if (program === undefined || needsRoot(program, survey)) return undefined
   const account = caller.account[0] === '0' ? await accountForRoot(program, host) : caller.account
   if (account === undefined) return undefined
-  const { command } = await traceLauncher({ ...host, caller: { ...caller, account }, program }, NO_EDITS)
-  return command && { program, command }
+  const launcherHost = { ...host, caller: { ...caller, account }, program }
+  const { command } = await traceLauncher(launcherHost, NO_EDITS)
+  return command && { host: launcherHost, command }
 }
+
+const NOBODY: Account = ['65534', '65534', '65534']
+
+/** Undefined if Java cannot be run at all, or fails for a reason that may be the test's own. */
+async function javaVerdict(
+  host: LauncherHost,
+  { java, flags }: JavaCommand,
+  environment: Variables,
+): Promise<NextCommand['javaVerdict']> {
+  const { hasStarted, complaint } = await tryJava(host, java, harmlessFlags(flags), environment)
+  return hasStarted || REJECTED_FLAG.test(complaint ?? '') ? { complaint } : undefined
+}
+
+const REJECTED_FLAG = /Unrecognized|Invalid|Improperly|Conflicting|Multiple garbage|Security Manager|must be/
 
 const SOURCES_FILE = /^[^#\n]*(?:^|[\s;&])(?:\.|source)\s/m
 
@@ -123,18 +150,29 @@ async function accountForRoot({ path }: Program, host: Omit<LauncherHost, 'progr
   return uid === undefined ? undefined : [uid, groups[0] ?? uid, groups.join(',')]
 }
 
+interface NextJava extends Pick<NextCommand, 'unpredictedNames' | 'javaVersion'> {
+  readonly exists: boolean
+}
+
 /** Some sites put a script in the place of Java, which adds flags of its own. */
-async function namesOfJavaWrapper(
+async function examineJava(
   java: string,
   { PATH: path }: Variables,
   { flags }: Survey,
   subject: Subject,
   signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<NextJava> {
   const lines = [
     `file=$(${path === undefined ? '' : `PATH=${call(path)}; `}${call('command', '-v', java)})`,
+    'section file "$file"; bin=$(dirname "$(readlink -f "$file")")',
+    'section version; grep -h ^JAVA_VERSION= "$bin/../release" "$bin/../../release"',
     'section script; [ ! -f "$file" ] || [ "$(head -c 2 "$file")" != "#!" ] || head -c 65536 "$file" | grep -v "^[[:space:]]*#"',
   ]
-  const script = (await askHost(subject, lines, { signal })).text('script') ?? ''
-  return flags.filter((flag) => script.includes(flag) || script.includes(flagName(flag))).map(flagName)
+  const output = await askHost(subject, lines, { signal })
+  const script = output.text('script') ?? ''
+  return {
+    exists: Boolean(output.detail('file')),
+    javaVersion: javaVersionIn(output.text('version') ?? ''),
+    unpredictedNames: flags.filter((flag) => script.includes(flag) || script.includes(flagName(flag))).map(flagName),
+  }
 }

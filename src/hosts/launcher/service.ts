@@ -4,7 +4,7 @@
  * with the flags added, or undefined if its file cannot take them. Pure.
  */
 import type { Carrier, FlagFile, Texts } from './launcher.ts'
-import { type Assignment, fileAssignments, unitAssignments, unitCommand } from './systemd-syntax.ts'
+import { type Assignment, fileAssignments, unitAssignments, unitCommands } from './systemd-syntax.ts'
 import { assignInUnit, extendAssignment, extendCommand } from './text.ts'
 
 export type Variables = Readonly<Record<string, string>>
@@ -17,7 +17,7 @@ export interface UnitFiles {
 
 export const dropInOf = (unit: string): string => `/etc/systemd/system/${unit}.d/zkops.conf`
 
-const instanceName = (unit: string): string => /@(.*)[.]service$/.exec(unit)?.[1] ?? ''
+export const instanceName = (unit: string): string => /@(.*)[.]service$/.exec(unit)?.[1] ?? ''
 const editedText = ({ path, text }: FlagFile, edits: Texts): string => edits.get(path) ?? text ?? ''
 
 /** The assignment that decides each variable. */
@@ -44,7 +44,7 @@ export function unitVariables(unit: UnitFiles, edits: Texts): Variables {
 
 function unexpandedCommand({ name, files }: UnitFiles, edits: Texts): string {
   const texts = files.filter(({ syntax }) => syntax === 'unit').map((file) => editedText(file, edits))
-  return unitCommand(texts, instanceName(name))
+  return unitCommands(texts, 'ExecStart', instanceName(name)).at(-1)?.join(' ') ?? ''
 }
 
 /** An escaped dollar sign, or a variable with or without braces. */
@@ -52,7 +52,11 @@ const REFERENCE = /\$\$|\$(\w+)|\$\{(\w+)\}/g
 
 /** The unit's command with its variables expanded. */
 export function expandedCommand(unit: UnitFiles, edits: Texts, variables: Variables): string {
-  return unexpandedCommand(unit, edits).replace(REFERENCE, (_, plain?: string, braced?: string) => {
+  return withVariables(unexpandedCommand(unit, edits), variables)
+}
+
+export function withVariables(text: string, variables: Variables): string {
+  return text.replace(REFERENCE, (_, plain?: string, braced?: string) => {
     const name = plain ?? braced
     return name === undefined ? '$' : (variables[name] ?? '')
   })

@@ -62,8 +62,8 @@ export function unitAssignments(text: string, instance: string): readonly (Assig
   })
 }
 
-/** The last ExecStart, before its variables are expanded. */
-export function unitCommand(texts: readonly string[], instance: string): string {
-  const line = texts.flatMap((text) => unitSettings(text, 'ExecStart')).at(-1)?.value ?? ''
-  return (line.match(UNIT_WORD) ?? []).map((word) => unquoteUnitWord(word, instance)).join(' ')
+/** The words of each command of the setting `key`, before its variables are expanded. */
+export function unitCommands(texts: readonly string[], key: string, instance: string): readonly (readonly string[])[] {
+  const lines = texts.flatMap((text) => unitSettings(text, key))
+  return lines.map(({ value }) => (value.match(UNIT_WORD) ?? []).map((word) => unquoteUnitWord(word, instance)))
 }

@@ -6,9 +6,8 @@
  * server has stopped: a change of files needs a yes, and a restart continues unless the answer is no.
  */
 import type { Refusal } from '../../support/change.ts'
-import type { Obstacle } from '../launcher/launcher.ts'
-import type { NextCommand } from '../launcher/next-command.ts'
 import type { Survey } from '../survey/model.ts'
+import type { ProbeOptions, StartProbes } from '../trial/examine.ts'
 
 export type Verb = 'stop' | 'start' | 'restart' | 'install' | 'disable'
 
@@ -71,8 +70,8 @@ export interface Supervisor extends Actions, MaybeDoubt {
   readonly obstacle?: Refusal | undefined
   /** The same, if that concerns a stop and a start, but not a restart. */
   readonly stopObstacle?: Refusal | undefined
-  /** Predicts the command line that follows the process of this survey. Throws the failures of `exec`. */
-  nextCommand?(survey: Survey, signal: AbortSignal): Promise<NextCommand | Obstacle>
+  /** Examines the start that follows the process of this survey. */
+  probeStart?(survey: Survey, options: ProbeOptions): Promise<StartProbes>
   state(signal: AbortSignal): Promise<ServiceState>
   /** Whether the server has a process. Undefined if that cannot be seen. Throws the failures of `exec`. */
   sighting(signal: AbortSignal): Promise<Sighting | undefined>

@@ -8,8 +8,8 @@ import type { ServerCommand } from '../../config/inventory/inventory.ts'
 import { isKind, rethrowIfFatal } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import type { Unit } from '../installation/model.ts'
-import { nextCommandOf } from '../launcher/next-command.ts'
 import type { Survey } from '../survey/model.ts'
+import { probeStart, type StartProbes } from '../trial/examine.ts'
 import { chooseSupervisor } from './choose.ts'
 import { dependentsCommand, withDependents } from './dependents.ts'
 import { type Derived, deriveActions, onlyForRoot } from './derive.ts'
@@ -62,10 +62,20 @@ async function examineHost(
     ...doubtOf(control),
     obstacle: control.obstacle,
     stopObstacle: await sudoObstacle(subject, [subject.commands.start, control.dependentsStart], signal),
-    // Only the first survey has the installation, which outlasts a restart.
-    nextCommand: (laterSurvey, laterSignal) =>
-      nextCommandOf({ ...laterSurvey, installation: survey.installation }, subject, laterSignal),
+    probeStart: startProber(survey, subject),
     sighting: (laterSignal) => sightingOf(subject, laterSignal),
+  }
+}
+
+/** A change asks before each step. A start that has passed its trial is not tried again with the same inputs. */
+function startProber({ installation }: Survey, subject: Subject): NonNullable<Supervisor['probeStart']> {
+  const passed = new Map<string, StartProbes>()
+  return async (survey, options) => {
+    const key = JSON.stringify([survey.process?.pid, survey.inputs, [...(options.planned ?? [])]])
+    // Only the first survey has the installation, which outlasts a restart.
+    const probes = passed.get(key) ?? (await probeStart({ ...survey, installation }, subject, options))
+    if (probes.trial?.result === 'started') passed.set(key, probes)
+    return probes
   }
 }
 

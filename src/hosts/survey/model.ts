@@ -5,6 +5,7 @@ import type { ServerUser } from '../../datadir/access/server-user.ts'
 import type { DataDirectory, DiskSpace } from '../../datadir/access/start-evidence.ts'
 import type { StrayLink } from '../../support/owner/control.ts'
 import type { Installation, Unit } from '../installation/model.ts'
+import type { StartInputs } from './inputs.ts'
 
 export type ProcessState = 'running' | 'suspended' | 'absent' | 'unknown'
 
@@ -52,7 +53,6 @@ export interface ServerProcess {
 
 export interface OpenedPath {
   readonly readable: Permission
-  readonly executable?: Permission
   readonly mode: number
   /** The last change of its content or attributes. Unlike the modification time, a copy does not preserve it. */
   readonly changedMs: number
@@ -151,8 +151,8 @@ export interface Survey {
   readonly absent: readonly string[]
   /** The existing file that `zkServer.sh start` would truncate for the output of the server. */
   readonly outputFile?: { readonly path: string; readonly writable: Permission } | undefined
-  /** With ProtectSystem=strict in its unit: the real paths below which the server may write. */
-  readonly writableRoots?: readonly string[] | undefined
+  /** What has changed of all that the start of its process has read. Undefined in a container. */
+  readonly inputs?: StartInputs | undefined
   /** The units that its unit requires, and that do not exist or are masked. */
   readonly missingUnits?: readonly string[]
   /** The names of the jars that the process has open. Empty if they are hidden, and in a container. */

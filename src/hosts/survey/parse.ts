@@ -9,7 +9,7 @@
  *   inherited, image                             from container.sh: JVM flags, and the data directories of the image
  *   logs DIRECTORY                               where the process has a transaction log open
  *   output PATH                                  the file to which zkServer.sh redirects the output of the server
- *   writable                                     the exceptions to ProtectSystem=strict, if its unit has that
+ *   inputs, input-times, link-times, account     what its start has read: see inputs.ts
  *   jars, missing-units                          the open jars, and the required units that systemd cannot load
  *   namespace shared                             the process has the mounts of the script
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
@@ -20,7 +20,7 @@
  */
 
 import { accountFromId } from '../../datadir/access/parse-credentials.ts'
-import { READ, SEARCH, WRITE } from '../../datadir/access/permissions.ts'
+import { READ, WRITE } from '../../datadir/access/permissions.ts'
 import { InstallationRecord } from '../../datadir/installation/record.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'
@@ -29,6 +29,7 @@ import type { Installation } from '../installation/model.ts'
 import { installationOf } from '../installation/parse.ts'
 import { parseDirectories } from './directories.ts'
 import { variablesOf, withEnvironment } from './flags.ts'
+import { inputsOf } from './inputs.ts'
 import { evaluatedFlags, flagWords } from './launcher-flags.ts'
 import { type ClockReading, type RemoteFile, type ServerProcess, SURVEYED_FILES, type Survey } from './model.ts'
 import { isDetached } from './mounts.ts'
@@ -91,7 +92,7 @@ export function parseSurvey(
     paths: openedPaths(permissions),
     absent: lines('absent'),
     outputFile: outputFileOf(detail('output'), permissions),
-    writableRoots: all('writable').length > 0 ? lines('writable') : undefined,
+    inputs: process && inputsOf(reader, process, files),
     missingUnits: lines('missing-units'),
     openJars: lines('jars'),
     logging: loggingFacts(reader),
@@ -145,7 +146,7 @@ function openedPaths(permissions: Permissions): Survey['paths'] {
   return new Map(
     [...permissions.inodes].map(([path, { changedMs, mode }]) => [
       path,
-      { changedMs, mode, readable: permissions.check(path, READ), executable: permissions.check(path, SEARCH) },
+      { changedMs, mode, readable: permissions.check(path, READ) },
     ]),
   )
 }

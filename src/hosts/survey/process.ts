@@ -49,6 +49,9 @@ export function processOf({ detail, text }: SectionReader): ServerProcess | unde
       isDeleted: deleted !== undefined,
     })),
     sharesMounts: detail('namespace') === 'shared',
-    javaVersion: /^JAVA_VERSION="(.*)"/m.exec(text('java'))?.[1],
+    javaVersion: javaVersionIn(text('java')),
   }
 }
+
+/** `release` is the text of that file of a Java installation. */
+export const javaVersionIn = (release: string): string | undefined => /^JAVA_VERSION="(.*)"/m.exec(release)?.[1]

@@ -14,6 +14,8 @@ import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions, type ScriptResult } from '../../net/remote/script.ts'
 import { contained, ZkopsError } from '../../support/errors.ts'
+import { scriptTemplate } from '../../support/script-template.ts'
+import { quoted } from '../../support/shell-words.ts'
 import type { Survey } from './model.ts'
 import { parseSurvey } from './parse.ts'
 
@@ -56,7 +58,11 @@ export async function surveyHost(executor: Executor, options: SurveyOptions): Pr
 export function surveyScript(isContainer: boolean): string {
   const library = isContainer
     ? ['account', 'processes', 'container'].map(packagedScript)
-    : [installationLibrary(), ...['neighbours', 'unmounted', 'host'].map(packagedScript)]
+    : [
+        installationLibrary(),
+        `inputs_awk=${quoted(scriptTemplate('inputs.awk'))}`,
+        ...['neighbours', 'unmounted', 'host', 'inputs'].map(packagedScript),
+      ]
   return [...library, packagedScript('survey')].join('\n')
 }
 

@@ -10,16 +10,18 @@ import {
   type VoterSummary,
 } from '../../ensemble/member-status.ts'
 import type { ObservedTarget } from '../../ensemble/observe-target.ts'
-import { isStandalone, type Overview } from '../../ensemble/overview.ts'
+import { isStandalone, memberKey, type Overview } from '../../ensemble/overview.ts'
+import type { PendingChange } from '../../ensemble/preflight/pending.ts'
 import type { QuorumView } from '../../ensemble/votes.ts'
 import { idOf, type ObserveOptions } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { dataFacts, recount } from '../health/data.ts'
-import { type HealthDetails, NO_DETAILS } from '../health/details.ts'
+import { collectDetails, type HealthDetails, NO_DETAILS } from '../health/details.ts'
 import { judge } from '../health/judge.ts'
 import { limitsFrom } from '../health/limits.ts'
 import { measureProgress } from '../health/progress.ts'
+import { pendingOf } from '../health/restart-summary.ts'
 import { RULES } from '../health/rules/index.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 
@@ -60,13 +62,18 @@ export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): 
   }
 }
 
+export interface StatusRow extends MemberStatus {
+  /** @description What its next start would change. Absent without access to its host, and with --watch. */
+  readonly pending?: readonly PendingChange[] | undefined
+}
+
 export interface EnsembleStatus extends EnsembleSample, VoterSummary {
   readonly tookMs: Count
   readonly quorum: QuorumView
   /** Whether the serving voters form a quorum. */
   readonly hasQuorum: boolean
   readonly configVersion: bigint | null
-  readonly members: readonly MemberStatus[]
+  readonly members: readonly StatusRow[]
   readonly findings: readonly Finding[]
 }
 
@@ -74,12 +81,27 @@ export interface EnsembleStatus extends EnsembleSample, VoterSummary {
 export async function ensembleStatus(live: FoundTarget, signal: AbortSignal): Promise<EnsembleStatus> {
   const observation = await assessEnsemble(live, { keeper: true, signal })
   const { members } = observation.overview
-  const [data, recounted, progress] = await Promise.all([
+  const [pending, data, recounted, progress] = await Promise.all([
+    pendingByMember(observation, signal),
     dataFacts(members, observation.target, signal),
     recount(members, observation.target, signal),
     observation.overview.hasQuorum ? measureProgress(observation.overview, observation.target, signal) : undefined,
   ])
-  return statusOf(observation, { ...NO_DETAILS, data, recounted, progress })
+  const status = statusOf(observation, { ...NO_DETAILS, data, recounted, progress })
+  return { ...status, members: status.members.map((row, i) => ({ ...row, pending: pending[i] })) }
+}
+
+/** In the order of the members. Undefined for one whose host was not seen. */
+async function pendingByMember(
+  { target, overview }: ObservedTarget,
+  signal: AbortSignal,
+): Promise<readonly StatusRow['pending'][]> {
+  const rules = RULES.filter(({ code }) => code === 'health.restart-pending')
+  const responding = { ...overview, members: overview.members.filter(({ answer }) => answer !== null) }
+  const local = target.source.kind === 'host' ? true : undefined
+  const { details } = await collectDetails(responding, target, { rules, local, signal })
+  const view = healthView(overview, expectationsOf(target), null, details)
+  return overview.members.map((member) => (details.local.has(memberKey(member)) ? pendingOf(member, view) : undefined))
 }
 
 export function statusOf(

@@ -37,9 +37,12 @@ import type { RuleCheck } from './checks.ts'
 import type { HealthStatus } from './judge.ts'
 import type { LimitFlags } from './limits.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
+import type { StartOptions } from './next-start.ts'
 import { prepareRun, type Run } from './prepare-run.ts'
 import { recordRun } from './record-run.ts'
+import { type RestartSummary, restartSummary } from './restart-summary.ts'
 import { backupAge } from './rules/backups.ts'
+import { nextStart } from './rules/preflight.ts'
 import { takeSample } from './sample.ts'
 import { ignoredState, missingDirectory, withStateLock } from './state-file.ts'
 import { markUnrecorded } from './unrecorded.ts'
@@ -66,6 +69,8 @@ export interface CheckOptions extends LimitFlags {
   readonly holdMs?: number
   /** The kind of output. Runs with different kinds are different jobs (default: plain). */
   readonly output?: string
+  /** How much the check of the next start may cost (default: full). */
+  readonly effort?: StartOptions['effort']
   /** Selects --changes, with this time between reminders. */
   readonly remindMs?: number | undefined
   /** Looks for the members that an inventory lacks. That costs a script on a host, so it waits for a sign of one. */
@@ -107,6 +112,8 @@ export interface HealthResult extends VoterSummary {
   /** @description Null with --member, because the other members are not checked. */
   readonly quorum: QuorumView | null
   readonly members: readonly CheckedMember[]
+  /** @description Whether the members would start again. Absent if the rule next-start is off. */
+  readonly restart?: RestartSummary | undefined
   readonly findings: readonly Finding[]
   /** @description Every rule that was selected. Its status is unknown if it lacked data and found no fault. */
   readonly checks: readonly RuleCheck[]
@@ -177,6 +184,7 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
     tookMs: Math.round(tookMs),
     ...quorumSummary(view),
     members: view.members.map((member) => checkedMember(member, view)),
+    restart: rules.includes(nextStart) ? restartSummary(view) : undefined,
     findings,
     checks,
     toCheckMore,

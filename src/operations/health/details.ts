@@ -7,7 +7,6 @@ import { withDirectProbes } from '../../ensemble/client-ports/direct.ts'
 import { MAX_LISTED } from '../../ensemble/clients/clients.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey, type Overview } from '../../ensemble/overview.ts'
-import type { Answer } from '../../ensemble/preflight/answer.ts'
 import { type TopClient, topClient } from '../../net/observe/connections.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { withRelayedAdmin } from '../../net/observe/relayed-admin.ts'
@@ -19,6 +18,7 @@ import { readFormerVoters } from './former-voters.ts'
 import type { HostDetails, LocalFacts } from './local.ts'
 import type { Measured } from './measure.ts'
 import { mergeMetrics } from './merge-metrics.ts'
+import type { MemberStart, StartOptions } from './next-start.ts'
 import type { Progress } from './progress.ts'
 import type { Rule } from './rule.ts'
 
@@ -39,7 +39,7 @@ export interface HealthDetails {
   /** A second sample of the members, only if their counts differ. */
   readonly recounted?: CountSamples['recounted']
   /** The preflight results for the members whose hosts were surveyed. */
-  readonly nextStarts?: ReadonlyMap<string, readonly Answer[]> | undefined
+  readonly nextStarts?: ReadonlyMap<string, MemberStart> | undefined
   /** Null unless a backup repository is configured. */
   readonly backup?: BackupFacts | null
   /** The voters that a standalone server stores, if there are several. Null if they could not be read. */
@@ -54,7 +54,9 @@ export interface HealthDetails {
 
 export const NO_DETAILS: HealthDetails = { local: new Map(), certificates: [], clients: new Map() }
 
-export interface DetailOptions {
+export interface DetailOptions extends Pick<StartOptions, 'before'> {
+  /** How much the check of the next start may cost (default: full). */
+  readonly effort?: StartOptions['effort'] | undefined
   /** Host checks. True: also on this machine. False: none. Undefined: only on hosts with `exec` in the inventory. */
   readonly local: boolean | undefined
   readonly backup?: InventoryBackup | undefined
@@ -93,9 +95,7 @@ export async function collectDetails(
   const portProbes = isSelected('health.client-port')
     ? clientPortsOf(overview, target, hostDetails, options)
     : Promise.resolve(undefined)
-  const nextStarts = isSelected('health.next-start')
-    ? checkNextStarts(overview, hostDetails, target, signal)
-    : undefined
+  const nextStarts = checkNextStarts(overview, hostDetails, target, options)
   // The certificate check waits for the port probes, to reuse the chains that they have received.
   const certificates = isSelected('health.certificate-expiry')
     ? portProbes.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
@@ -190,11 +190,14 @@ async function checkNextStarts(
   overview: Overview,
   hosts: HostDetails | null,
   target: Target,
-  signal: AbortSignal,
+  options: DetailOptions,
 ): Promise<HealthDetails['nextStarts']> {
-  if (hosts === null) return undefined
+  const codes = options.rules.map(({ code }) => code)
+  const triesStart = codes.includes('health.next-start') || codes.includes('health.not-enabled')
+  if (hosts === null || !(triesStart || codes.includes('health.restart-pending'))) return undefined
+  const effort = triesStart ? (options.effort ?? 'full') : 'launcher'
   const { nextStartsOf } = await import('./next-start.ts')
-  return nextStartsOf(overview, hosts.surveys, target, signal)
+  return nextStartsOf(overview, hosts.surveys, target, { ...options, effort })
 }
 
 function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): ObservedMember {

@@ -103,6 +103,7 @@ function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample 
     },
     process: storedProcess(member, view),
     reachedPorts: reachedPorts(member, view),
+    assessment: view.nextStarts?.get(memberKey(member))?.assessment,
     grown: Object.fromEntries(growthByCounter.filter(([, growth]) => growth.length > 0)),
   }
 }

@@ -18,7 +18,7 @@ import { clientPort } from './rules/client-ports.ts'
 import { noSession } from './rules/reachability.ts'
 import { expectationsOf, type HealthView, healthView } from './view.ts'
 
-interface SampleOptions extends Pick<DetailOptions, 'local' | 'backup' | 'signal'> {
+interface SampleOptions extends Pick<DetailOptions, 'local' | 'backup' | 'effort' | 'signal'> {
   readonly server: number | undefined
   readonly skip: readonly string[]
   readonly state: string | undefined
@@ -83,6 +83,7 @@ export async function takeSample(request: SampleRequest): Promise<Sample> {
   const { overview, details } = await collectDetails(observed.overview, target, {
     ...options,
     rules: appliedRules,
+    before: stateless ? undefined : before,
     sparesClientPorts,
     reachedPorts: Object.values(before?.members ?? {}).flatMap(({ reachedPorts = [] }) => reachedPorts),
     avoidsSessions: !mayWrite,

@@ -4,11 +4,13 @@ import { editRefusal } from '../../change/member/edit-refusal.ts'
 import { inputRefusal } from '../../change/member/put.ts'
 import { holdRefusal } from '../../change/pods/checks.ts'
 import { podOutlook } from '../../change/pods/supervisor.ts'
-import { nextCommandFor } from '../../change/restart/member-survey.ts'
+import { startProbesFor } from '../../change/restart/member-survey.ts'
 import { startRefusal } from '../../change/restart/start-refusal.ts'
+import { nearestRelease, releaseFor } from '../../config/release.ts'
 import type { Election } from '../../ensemble/election.ts'
 import { type Answer, firstRefusal, warningsOf } from '../../ensemble/preflight/answer.ts'
 import { judgeNextFlags } from '../../ensemble/preflight/launcher.ts'
+import { judgeStart } from '../../ensemble/preflight/proof.ts'
 import { requireReachableAfterStop } from '../../hosts/survey/container.ts'
 import { isUnknownStart, nextStartOf } from '../../hosts/survey/next-start.ts'
 import type { Refusal } from '../../support/change.ts'
@@ -34,8 +36,8 @@ export async function checkGates(draft: MemberDraft): Promise<Gates> {
   const safetyObjection = await safetyRefusal(draft)
   if (safetyObjection !== null) return { refused: safetyObjection, outlooks: [] }
 
-  const flags = await checkFlags(draft)
-  if (flags.refused !== null) return flags
+  const nextStart = await checkNextStart(draft)
+  if (nextStart.refused !== null) return nextStart
 
   const hold = await checkHold(draft)
   if (hold.refused !== null) return hold
@@ -45,17 +47,21 @@ export async function checkGates(draft: MemberDraft): Promise<Gates> {
     const { host, survey } = draft.situation.copy
     await requireReachableAfterStop(host.executor, survey, draft.request.signal)
   }
-  return { refused: join.refused, outlooks: [...flags.outlooks, ...hold.outlooks, join] }
+  return { refused: join.refused, outlooks: [...nextStart.outlooks, ...hold.outlooks, join] }
 }
 
-/** A running server that is stopped and started must keep its JVM flags. */
-async function checkFlags({ env, situation, course }: MemberDraft): Promise<Gates> {
+/** A running server that is stopped must start again, with its JVM flags. */
+async function checkNextStart({ env, situation, course }: MemberDraft): Promise<Gates> {
   const { survey } = situation.copy
   const { member, accept } = env
   const next = nextStartOf(member.id, survey)
   if (course.start === undefined || isUnknownStart(next)) return { refused: null, outlooks: [] }
-  const outcome = judgeNextFlags({ id: member.id, nextCommand: await nextCommandFor(member, survey, env) }, next)
-  const answers: Answer[] = [{ ...outcome, question: 'launcher', server: member.id }]
+  const release = nearestRelease(member.answer?.version ?? '') ?? releaseFor(undefined)
+  const evidence = { id: member.id, release, ...(await startProbesFor(member, survey, env)) }
+  const answers: Answer[] = [
+    { ...judgeNextFlags(evidence, next), question: 'launcher', server: member.id },
+    { ...judgeStart(evidence, next), question: 'start', server: member.id },
+  ]
   const notes = warningsOf(answers).map(({ message }) => message)
   return { refused: firstRefusal(answers, accept), outlooks: [{ notes }] }
 }

@@ -26,9 +26,10 @@ export const ROLL_FINDINGS = {
     source: 'zkops help preflight',
   },
   'roll.pending-settings': {
-    summary: 'The restart brings deployed settings into effect.',
-    cause: 'The zoo.cfg on disk differs from the settings that the server runs with.',
-    evidence: 'The members, and the running and the deployed value of each setting that the servers report.',
+    summary: 'The restart brings deployed settings, JVM flags, another Java or another release into effect.',
+    cause: 'The files on disk differ from what the server runs with.',
+    evidence:
+      'The members, and the running and the deployed value of each change. Only settings that the servers report are compared.',
     remedy: 'Check that the change is intended. Servers do not report every setting, so others may change as well.',
     source: 'zkops help roll',
   },

@@ -1,11 +1,14 @@
 import type { MemberHealth } from '../../ensemble/member-status.ts'
+import { nameList } from '../../ensemble/network/model.ts'
+import { pendingText } from '../../ensemble/preflight/pending.ts'
 import { acceptsWrites } from '../../net/observe/model.ts'
 import type { EnsembleStatus } from '../../operations/ensemble/status.ts'
+import { groupDefinedBy } from '../../support/group.ts'
 import { hostText } from '../../support/host-port.ts'
 import { countOrDash, hexOrDash, sizeOrDash, spanText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { type Column, fittedTableText, type TableDisplay } from '../common/fitted-table.ts'
-import type { Style } from '../common/style.ts'
+import { printable, type Style } from '../common/style.ts'
 import { ensembleSentence } from './sentence.ts'
 
 export function ensembleStatusText(status: EnsembleStatus, terminal: TableDisplay): string {
@@ -13,8 +16,17 @@ export function ensembleStatusText(status: EnsembleStatus, terminal: TableDispla
   return [
     `${style.color.bold(status.ensemble)}: ${ensembleSentence(status)}\n`,
     fittedTableText(status.members, statusColumns(style), terminal),
+    pendingLines(status),
     status.findings.length === 0 ? '' : `\n${findingsText(status.findings, style)}`,
   ].join('')
+}
+
+function pendingLines({ members }: EnsembleStatus): string {
+  const groups = groupDefinedBy(members, ({ pending = [] }) => pendingText(pending) || undefined)
+  const lines = [...groups].map(
+    ([text, group]) => `pending on ${nameList(group.map(({ id }) => `${id ?? 0}`))}: ${text}`,
+  )
+  return lines.map((line) => `${printable(line)}\n`).join('')
 }
 
 type StatusMember = EnsembleStatus['members'][number]

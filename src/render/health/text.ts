@@ -1,5 +1,6 @@
 /* The text of `health check`: the status, the changes since the last run, the findings and the members. */
 
+import { nameList } from '../../ensemble/network/model.ts'
 import type { FaultChange } from '../../operations/health/changes.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
 import { DAY_MS, HOUR_MS, spanText } from '../../support/duration.ts'
@@ -16,6 +17,7 @@ export function healthText(result: HealthResult, style: Style): string {
     silenceText(result),
     changesText(result),
     style.verbose ? fullChecksText(result, style) : briefChecksText(result, style),
+    restartText(result),
     memberTable(result, style),
     result.next === undefined || hasRecovered(result) ? '' : `next: ${printable(result.next)}\n`,
   ].join('')
@@ -31,6 +33,17 @@ function statusText(result: HealthResult, { color }: Style): string {
   if (hasRecovered(result)) return color.green('RECOVERED')
   return color[STATUS_COLORS[result.status]](result.status.toUpperCase())
 }
+
+/** One line such as `restart: servers 1, 2 can restart (unchanged); server 3 cannot`. */
+function restartText({ restart }: HealthResult): string {
+  const members = restart?.members ?? []
+  if (members.every(({ answer }) => answer === 'unknown')) return ''
+  const groups = Map.groupBy(members, ({ answer, proof }) => RESTART_PHRASES[answer] + (proof ? ` (${proof})` : ''))
+  const clauses = [...groups].map(([phrase, group]) => `${nameList(group.map(({ member }) => member))} ${phrase}`)
+  return `restart: ${printable(clauses.join('; '))}\n`
+}
+
+const RESTART_PHRASES = { yes: 'can restart', no: 'cannot restart', unknown: 'not proven' }
 
 function silenceText({ silence }: HealthResult): string {
   if (silence === null) return ''

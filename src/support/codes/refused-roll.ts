@@ -30,7 +30,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.config': {
     summary: 'The configuration that a member would start with is invalid.',
-    cause: 'The release would reject zoo.cfg, the server cannot read one of its files, or Java would reject a flag.',
+    cause:
+      'A trial start has failed, the release would reject zoo.cfg, the server cannot read one of its files, or Java would reject a flag. Or the ensemble cannot spare a member that has an untested change.',
     remedy: 'Correct the file that the refusal names. If it is valid, pass the --accept value that the refusal names.',
   },
   'refused.data': {

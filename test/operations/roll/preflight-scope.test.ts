@@ -5,7 +5,7 @@ import { rollView } from '../../helpers/builders/roll-view.ts'
 import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
 // This mock finds a fault in the disk and in the files of every member that it is asked about.
-replaceExports(await import('../../../src/operations/ensemble/preflight.ts'), {
+replaceExports(await import('../../../src/operations/preflight/preflight.ts'), {
   preflight: async ({ judged }) => ({
     answers: [...new Set(judged)].flatMap((server) =>
       ['disk', 'config', 'config-directory'].map((question) => ({ question, server, answer: 'no' })),

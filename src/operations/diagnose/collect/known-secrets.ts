@@ -2,13 +2,11 @@
 
 import { isPublicProperty } from '../../../config/disclosure.ts'
 import { lastEntries, parseProperties } from '../../../config/java/properties.ts'
+import { MIN_KNOWN_LENGTH } from '../../../config/redact-log.ts'
 import { systemProperties } from '../../../hosts/survey/flags.ts'
 import { SUSPECT_NAME } from '../../../support/secrets.ts'
 
 const SUSPECT_KEY = new RegExp(`${SUSPECT_NAME}$`, 'i')
-
-/** A shorter value would also match ordinary words and numbers in the log. */
-export const MIN_KNOWN_LENGTH = 6
 
 export function isSecretKey(key: string): boolean {
   return SUSPECT_KEY.test(key)

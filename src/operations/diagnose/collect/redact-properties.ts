@@ -5,7 +5,7 @@
 
 import { isPublicSetting, REDACTED } from '../../../config/disclosure.ts'
 import { splitEntry } from '../../../config/java/properties.ts'
-import { redactPatterns } from './redact.ts'
+import { redactPatterns } from '../../../config/redact-log.ts'
 
 /** Comments are blanked, because no rule could recognize a password in their prose. */
 export function redactProperties(text: string): string {

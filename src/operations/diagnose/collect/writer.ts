@@ -2,12 +2,12 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { redactFlag, redactLog } from '../../../config/redact-log.ts'
 import { withTemporaryErrors } from '../../../io/temporary-directory.ts'
 import { bigintAsHex } from '../../../support/bigint.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { BUNDLE_MANIFEST } from '../inputs/inputs.ts'
 import type { Manifest } from './bundle.ts'
-import { redactFlag, redactLog } from './redact.ts'
 import { redactProperties } from './redact-properties.ts'
 
 /** All `text` arguments have one character per byte (Latin-1). */

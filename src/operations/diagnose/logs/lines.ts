@@ -1,5 +1,6 @@
 /* Gives each line of a log its time and level. */
 
+import { logRedactor } from '../../../config/redact-log.ts'
 import { utf8 } from '../../../net/remote/frame.ts'
 import { type LogLine, parseLine } from '../../../serverlog/layout.ts'
 import { levelOf } from '../../../serverlog/record.ts'
@@ -7,7 +8,6 @@ import { isContinuation, startsRecord } from '../../../serverlog/record-boundary
 import { ZkopsError } from '../../../support/errors.ts'
 import type { TimeZone } from '../../../support/time-zone.ts'
 import { ownRecords } from '../collect/own-records.ts'
-import { logRedactor } from '../collect/redact.ts'
 import type { LogSource } from './source.ts'
 
 export const LEVELS = ['debug', 'info', 'warning', 'error'] as const

@@ -2,7 +2,7 @@
 
 import { HEAP_REMEDY } from '../../../config/profiles/memory.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
-import { type RiskVerdict, VOLUME_RISKS, volumeRisk } from '../../../ensemble/preflight/host-risks.ts'
+import { bootTrialRisk, type RiskVerdict, VOLUME_RISKS, volumeRisk } from '../../../ensemble/preflight/host-risks.ts'
 import type { VolumeKind } from '../../../hosts/survey/mounts.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { allOf, hostSurvey, memberNeed, onHost } from '../coverage.ts'
@@ -20,7 +20,10 @@ function issuesOf(member: ObservedMember, verdict: RiskVerdict | undefined): rea
 
 /** Reports one verdict about each member's host. `gap` is the reason if it is unknown. */
 function verdictCheck(question: 'boot' | 'memory', gap: Reason): Check {
-  const verdictOf = (member: ObservedMember, { local }: HealthView) => local.get(memberKey(member))?.[question]
+  function verdictOf(member: ObservedMember, { local, nextStarts }: HealthView): RiskVerdict | undefined {
+    const key = memberKey(member)
+    return (question === 'boot' && bootTrialRisk(nextStarts?.get(key)?.bootTrial)) || local.get(key)?.[question]
+  }
   return {
     needs: allOf(
       hostSurvey,
@@ -70,7 +73,7 @@ export const HOST_RISK_RULES: readonly Rule[] = [
     code: 'health.not-enabled',
     summary: 'A member does not start at boot.',
     cause:
-      'Its systemd unit is not enabled, or is enabled only until the next boot, and no other unit requires it. Or its data disk was mounted by hand.',
+      'Its systemd unit is not enabled, or is enabled only until the next boot, and no other unit requires it. Or its data disk was mounted, or a directory below /run was created, by hand.',
     evidence: 'The name of the unit, or the mount point.',
     remedy:
       'Enable the unit, or add the disk to /etc/fstab. If a cluster manager or an agent does that work at boot, pass --skip not-enabled.',

@@ -2,6 +2,7 @@
 
 import { memberKey } from '../../../ensemble/overview.ts'
 import { DETACHED_CONFIG } from '../../../ensemble/preflight/host-risks.ts'
+import { isJavaUpdate, pendingText } from '../../../ensemble/preflight/pending.ts'
 import type { Commands } from '../../../ensemble/remedies.ts'
 import { idOf } from '../../../net/observe/model.ts'
 import { whileStopped } from '../../../support/advice.ts'
@@ -52,10 +53,10 @@ export const NEXT_START_RULES: readonly Rule[] = [
   }),
   memberRule({
     code: 'health.restart-pending',
-    summary: "A member's configuration file changed after the server started.",
-    cause: 'A user or a tool changed the file without restarting the server.',
+    summary: "A member's configuration file, JVM flags, Java or release changed after the server started.",
+    cause: 'A user or a tool changed them without restarting the server.',
     evidence:
-      'The start time of the server and the modification time of the file. The finding is a warning if settings changed more than a minute after the start, and only a note if no run saw the earlier file.',
+      'The pending changes, of which an update within one Java version is only a note. For zoo.cfg, the start time of the server and the modification time of the file. The finding is a warning if settings changed more than a minute after the start, and only a note if no run saw the earlier file.',
     remedy: applyFile,
     source:
       'the modification time of zoo.cfg, and a hash of its settings in the state file, with access to the host; files that servers rewrite themselves are excluded',
@@ -66,7 +67,12 @@ export const NEXT_START_RULES: readonly Rule[] = [
         return !config?.dynamic || !isEditedSince(config, startedAtMs ?? Infinity)
       }),
     ),
-    *check(member, { local, knownProcess }) {
+    *check(member, { local, nextStarts, knownProcess }) {
+      const pending = nextStarts?.get(memberKey(member))?.pending ?? []
+      if (pending.length > 0) {
+        const severity = pending.every(isJavaUpdate) ? 'info' : 'warning'
+        yield { severity, message: `the next start changes ${pendingText(pending)}`, evidence: { pending } }
+      }
       const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
       if (config?.isDetached) {
         const remedy = 'Check the source of the mount with "zkops config lint FILE". A roll then applies it.'

@@ -3,21 +3,24 @@
  * configuration is usable. The answer "no" is a fault, and "unknown" means that the question was not checked.
  */
 
-import { memberKey } from '../../../ensemble/overview.ts'
-import { type Answer, QUESTIONS, unknownText } from '../../../ensemble/preflight/answer.ts'
+import { type Answer, type FailedAnswer, QUESTIONS, unknownText } from '../../../ensemble/preflight/answer.ts'
+import type { Remedy } from '../../../ensemble/remedies.ts'
+import { isServingVoter } from '../../../ensemble/votes.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { NEEDS_ROOT } from '../../../support/advice.ts'
 import { allOf, hostSurvey, memberNeed } from '../coverage.ts'
+import { answersOf, cannotRestart } from '../restart-summary.ts'
 import { type Issue, namesOf, type Rule, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
 export const nextStart: Rule = rule({
   code: 'health.next-start',
-  summary: 'A running member would lose data in a restart, or would not start, rejoin or serve.',
+  summary:
+    'A running member would lose data in a restart, would not start, rejoin or serve, or has an untested change.',
   cause:
-    'Its zoo.cfg, server list, data directory or disk has changed since it was started, or its data files were deleted.',
+    'Something that its start reads, its disk or a network path has changed since it was started, or its data files are damaged. It is critical if the other members alone have no quorum.',
   evidence:
-    'The name of the fault, which --accept takes in a roll or a membership change. safeToStop is false if the server has more in memory than in its files.',
+    'The name of the fault, which --accept takes in a roll or a membership change. answer is no, or unknown if nothing vouches for the changed inputs. safeToStop is false if the server has more in memory than in its files.',
   remedy:
     'Correct the fault before the member restarts. If data files were deleted, do not stop it: run zkops data repair --remedy data.save-tree.',
   source: 'the preflight, with access to the host; see zkops help preflight',
@@ -29,8 +32,9 @@ export const nextStart: Rule = rule({
   *check(view) {
     for (const member of view.members) {
       for (const outcome of answersOf(member, view)) {
-        if (outcome.answer === 'no') yield faultIssue(member, outcome)
-        if (outcome.answer === 'unknown' && outcome.hasFailed) yield failureIssue(member, outcome)
+        // A lost flag is a pending change, which has its own rule.
+        if (outcome.answer === 'no' && outcome.fault !== 'jvm-flags') yield faultIssue(member, outcome, view)
+        if (outcome.answer === 'unknown') yield* doubtIssues(member, outcome)
       }
     }
 
@@ -39,31 +43,43 @@ export const nextStart: Rule = rule({
   },
 })
 
-const answersOf = (member: ObservedMember, { nextStarts }: HealthView): readonly Answer[] =>
-  nextStarts?.get(memberKey(member)) ?? []
-
 const wasConfigJudged = (answers: readonly Answer[]): boolean =>
   answers.some(({ question, answer }) => question === 'config' && answer !== 'unknown')
 
 /** `stop` is set if even stopping the server would lose data. `starts` means that it would start despite the fault. */
-function faultIssue(member: ObservedMember, outcome: Extract<Answer, { answer: 'no' }>): Issue {
-  const { fault, problem: message, remedy, liveRemedy, starts, stop } = outcome
+function faultIssue(member: ObservedMember, outcome: FailedAnswer, view: HealthView): Issue {
+  const { fault, problem: message, remedy, liveRemedy, starts, stop, inputs } = outcome
   if (stop !== undefined) {
-    const evidence = { fault, safeToStop: false, onlyCopy: stop.isOnlyCopy }
+    const evidence = { fault, answer: 'no', safeToStop: false, onlyCopy: stop.isOnlyCopy }
     return { member, severity: 'error', message, remedy, evidence, expectedInMaintenance: false }
   }
   return {
     member,
-    severity: starts ? 'warning' : 'error',
+    severity: starts || othersHaveQuorum(view) ? 'warning' : 'error',
     message,
     remedy: (commands) => `${liveRemedy?.(commands) ?? remedy}.`,
-    evidence: { fault },
+    evidence: starts ? { fault } : { fault, answer: 'no', inputs },
   }
 }
 
-function failureIssue(member: ObservedMember, { question, why }: Extract<Answer, { answer: 'unknown' }>): Issue {
-  const message = `cannot check whether ${QUESTIONS[question]}: ${why}`
-  return { member, severity: 'warning', message, remedy: 'Check the files of this member before it restarts.' }
+/** Whether the ensemble would serve if every member that cannot restart were down. */
+function othersHaveQuorum(view: HealthView): boolean {
+  // A check of one member does not see the others.
+  if (view.expected.singleMember) return view.isEnsemble
+  const lostVoters = view.members.filter((member) => isServingVoter(member) && cannotRestart(member, view))
+  return view.isEnsemble && view.quorum.serving - lostVoters.length >= view.quorum.needed
+}
+
+function* doubtIssues(member: ObservedMember, outcome: Extract<Answer, { answer: 'unknown' }>): Iterable<Issue> {
+  const { question, why, warning, inputs, hasFailed } = outcome
+  if (inputs !== undefined) {
+    const remedy: Remedy = ({ restart }) => `Undo the change, or test it off-peak with "${restart}".`
+    yield { member, severity: 'warning', message: warning!, remedy, evidence: { answer: 'unknown', inputs } }
+  } else if (hasFailed || question === 'replay') {
+    const message = `cannot check whether ${QUESTIONS[question]}: ${why}`
+    const remedy = 'Check the files of this member before it restarts.'
+    yield { member, severity: hasFailed ? 'warning' : 'info', message, remedy }
+  }
 }
 
 function* uncheckedDataNotes(view: HealthView): Iterable<Issue> {

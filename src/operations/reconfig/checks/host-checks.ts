@@ -9,7 +9,8 @@ import type { Answer } from '../../../ensemble/preflight/answer.ts'
 import { membershipOf } from '../../../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import type { ParsedMembership } from '../../../quorum/membership.ts'
-import { type PreflightMember, preflight } from '../../ensemble/preflight.ts'
+import { type PreflightMember, preflight } from '../../preflight/preflight.ts'
+import { probeIfChanged } from '../../preflight/start-probes.ts'
 import { executorFor, surveyOf } from '../host-access.ts'
 import type { CommittedConfig, EnsembleObservation } from '../observe/observe.ts'
 import type { PreCheck } from './check-result.ts'
@@ -73,7 +74,9 @@ function surveyServers(
       const id = idOf(observed)!
       const { answer } = observed
       const executor = stays(id, memberships) ? executorFor(observed, after.lines.get(id), target) : undefined
+      const survey = await surveyOf(observed, executor, signal)
       return {
+        ...(await probeIfChanged({ id, observed, survey }, target, { signal })),
         id,
         answer,
         observed,
@@ -82,7 +85,7 @@ function surveyServers(
         entry: after.lines.get(id),
         votes: after.servers.get(id) === 'participant',
         release: nearestRelease(answer?.version ?? '') ?? releaseOf(DEFAULT_RELEASE_LINE)!,
-        survey: await surveyOf(observed, executor, signal),
+        survey,
         executor: executor?.exec == null ? null : executor,
       }
     }),

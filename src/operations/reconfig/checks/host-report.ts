@@ -19,7 +19,7 @@ const QUESTIONS_BY_CHECK: Readonly<
   Record<'PRE7' | 'next start' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>
 > = {
   PRE7: ['disk'],
-  'next start': ['config', 'membership', 'access'],
+  'next start': ['config', 'membership', 'access', 'start'],
   'dynamic file': ['config-directory'],
   'quorum TLS': ['quorum-tls'],
   data: ['data'],

@@ -14,7 +14,7 @@ import type { RollStep, Unplanned } from '../work.ts'
 import { rebootRefusal } from './boot.ts'
 import { checkPaths, type PathJudgement } from './paths.ts'
 import { rollPreflight } from './preflight.ts'
-import { preflightFindings, preflightNotes } from './preflight-report.ts'
+import { pendingFindings, preflightFindings, preflightNotes } from './preflight-report.ts'
 
 export interface RollJudgement extends PathJudgement {
   /** The user has accepted that restarted members cannot rejoin until a quorum of them has been restarted. */
@@ -99,7 +99,12 @@ export async function checkRoll(
       paths.refused ??
       containers.refused ??
       rebootRefusal(ids, surveys, roll),
-    findings: [...preflightFindings(answers, view), ...paths.findings, ...containers.findings],
+    findings: [
+      ...preflightFindings(answers, view),
+      ...pendingFindings(preflight.pending),
+      ...paths.findings,
+      ...containers.findings,
+    ],
     notes: [...availabilityNotes(ids, outage, roll), ...preflightNotes(answers), ...paths.notes],
     outage,
     atRisk: dataAtRisk(answers, view),

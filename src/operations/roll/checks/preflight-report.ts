@@ -1,6 +1,7 @@
 /* Turns the answers of the preflight into the notes and findings of a roll's plan. */
 
 import type { RollView } from '../../../change/restart/view.ts'
+import { nameList } from '../../../ensemble/network/model.ts'
 import {
   type Answer,
   examinedIfPassed,
@@ -8,6 +9,7 @@ import {
   unknownText,
   warningsOf,
 } from '../../../ensemble/preflight/answer.ts'
+import { type PendingChange, pendingText } from '../../../ensemble/preflight/pending.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { groupDefinedBy } from '../../../support/group.ts'
 import { clauseList, PASSED_NOTE, reasonText, uncheckedNote } from '../../../support/plan-phrases.ts'
@@ -52,6 +54,20 @@ export function preflightFindings(answers: readonly Answer[], view: RollView): r
   const message = `not checked whether the data directory is empty: ${unchecked.map(({ name }) => name).join(', ')}`
   const severity = unchecked.every(({ ready }) => ready) ? 'info' : 'warning'
   return [...warnings, rollFinding('roll.data-not-checked', severity, message)]
+}
+
+/** Members with the same new Java or release, or the same new flags, share a finding. A new value of a flag is a warning. */
+export function pendingFindings(pending: ReadonlyMap<number, readonly PendingChange[]>): readonly Finding[] {
+  const news = [...pending].map(([id, changes]) => ({
+    id,
+    changes: changes.filter(({ subject, running }) => running === null || subject === 'Java' || subject === 'release'),
+  }))
+  const groups = groupDefinedBy(news, ({ changes }) => pendingText(changes) || undefined)
+  return [...groups].map(([text, group]) => {
+    const members = group.map(({ id }) => id)
+    const message = `the restart changes ${nameList(members.map(String))}: ${text}`
+    return rollFinding('roll.pending-settings', 'info', message, { evidence: { members, changes: group[0]!.changes } })
+  })
 }
 
 function codeOf({ cause }: Answer): 'roll.upgrade-sasl' | 'roll.preflight' {

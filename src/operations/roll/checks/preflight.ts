@@ -1,22 +1,24 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
 
-import { nextCommandFor, surveyOf } from '../../../change/restart/member-survey.ts'
+import { startProbesFor, surveyOf } from '../../../change/restart/member-survey.ts'
 import { nextList, runningList, votesIn } from '../../../change/restart/rollout.ts'
 import { rollAccess } from '../../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../../change/restart/view.ts'
 import { withCurrentMembership } from '../../../config/file-membership.ts'
-import { type Answer, firstRefusal } from '../../../ensemble/preflight/answer.ts'
+import { type Answer, firstRefusal, no } from '../../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
+import { type PendingChange, pendingLaunch } from '../../../ensemble/preflight/pending.ts'
 import { passwordFiles, securityFiles } from '../../../ensemble/preflight/start-files.ts'
 import { isServing } from '../../../ensemble/stop/forced-snapshot.ts'
+import type { Texts } from '../../../hosts/launcher/launcher.ts'
 import { bytesOf, isUnknownStart } from '../../../hosts/survey/next-start.ts'
 import { throwIfRefused } from '../../../support/change.ts'
-import { type Preflight, type PreflightMember, preflight } from '../../ensemble/preflight.ts'
+import { type Preflight, type PreflightMember, preflight } from '../../preflight/preflight.ts'
+import { readReplays, replayAnswers } from '../../preflight/replay.ts'
 import { knownRelease, releaseFor, type Surveys } from '../members/member-facts.ts'
 import { executorOf } from '../members/runtime.ts'
 import { listInUse } from '../members/server-lists.ts'
 import type { RollEnv, RollKind, RollStep } from '../work.ts'
-import { readReplays, replayAnswers } from './replay.ts'
 
 export type Roll = RollEnv & { readonly kind: RollKind }
 
@@ -36,15 +38,16 @@ export async function rollPreflight(
   surveys: Surveys,
   roll: Roll,
   needsReplay: (member: PreflightMember) => boolean = () => true,
-): Promise<Preflight> {
+): Promise<Preflight & { readonly pending: ReadonlyMap<number, readonly PendingChange[]> }> {
   const { kind, found, signal } = roll
   const { rollout } = view
   const ids = [...new Set(steps.map(({ id }) => id))]
   const surveyedMembers = await Promise.all(
     plannedMembers(view, steps, surveys, roll).map(async (plannedMember, i) => {
       const member = view.members[i]!
-      const nextCommand = ids.includes(member.id) ? await nextCommandFor(member, plannedMember.survey, roll) : undefined
-      return withNewFilesSurveyed({ ...plannedMember, nextCommand }, member, roll)
+      const planned = plannedFiles(plannedMember, member, steps, kind)
+      const probes = ids.includes(member.id) ? await startProbesFor(member, plannedMember.survey, roll, planned) : {}
+      return withNewFilesSurveyed({ ...plannedMember, ...probes, isPlanned: planned.size > 0 }, member, roll)
     }),
   )
   const hasLeader = surveyedMembers.some(({ answer }) => answer?.state === 'leading')
@@ -81,9 +84,42 @@ export async function rollPreflight(
     auth,
     signal,
   })
-  const answers = preflightResult.answers.filter((answer) => isInScope(answer, scope))
+  const answers = preflightResult.answers
+    .filter((answer) => isInScope(answer, scope))
+    .map((answer) => refuseUntestedStart(answer, members))
   const ofReplays = dueMembers.flatMap((member) => replayAnswers(member, replays.get(member.id)!))
-  return { ...preflightResult, answers: [...answers, ...ofReplays] }
+  const pending = members.flatMap((member) => {
+    const next = nextStartFor(member)
+    return isUnknownStart(next) ? [] : [[member.id, pendingLaunch(member, next)] as const]
+  })
+  return { ...preflightResult, answers: [...answers, ...ofReplays], pending: new Map(pending) }
+}
+
+/** The files that the first step of a member installs. One that it removes counts as empty. */
+function plannedFiles(
+  { survey, newConfig }: PreflightMember,
+  member: RollMember,
+  steps: readonly RollStep[],
+  { phases }: RollKind,
+): Texts {
+  const firstStep = steps.find(({ id }) => id === member.id)
+  const flagFiles = (firstStep && phases[firstStep.phase]!.newFiles?.(member)) ?? {}
+  const files = new Map(Object.entries(flagFiles).map(([path, text]) => [path, text ?? '']))
+  const config = survey?.files.config
+  const text = newConfig && Buffer.from(newConfig).toString('latin1')
+  if (config !== undefined && text !== undefined && text !== config.content) files.set(config.path, text)
+  return files
+}
+
+/** A start that nothing vouches for is a risk that only a spare member can take. */
+function refuseUntestedStart(answer: Answer, members: readonly PreflightMember[]): Answer {
+  if (answer.answer !== 'unknown' || answer.inputs === undefined) return answer
+  const voters = members.filter(({ votes }) => votes)
+  const others = voters.filter((member) => member.id !== answer.server && isServing(member))
+  const isServingVoter = voters.some((member) => member.id === answer.server && isServing(member))
+  if (!isServingVoter || 2 * others.length > voters.length) return answer
+  const fault = no('untested-start', answer.warning!, 'There is no quorum without this member, so undo that change')
+  return { ...answer, ...fault }
 }
 
 function respondingVoterIds(members: readonly PreflightMember[]): number[] {

@@ -37,6 +37,14 @@ export function plannedHeapProblem(
   return heapProblem({ heapBytes, directBytes, presentBytes, memoryBytes, tree: treeOf(env) })
 }
 
+const HEAP_FROM_MEMORY = /^-XX:(?:Max|Min)RAM(?:Percentage|Fraction)?=/
+
+/** The new flags that derive the heap from the memory. Java ignores them if it is given a size. */
+export function overriddenByHeapSize({ draft }: PlannedFlags, javaWords: readonly string[]): readonly string[] {
+  if (!javaWords.some((word) => word.startsWith(MAX_HEAP))) return []
+  return Object.values(draft.after.flags).filter((flag): flag is string => HEAP_FROM_MEMORY.test(flag ?? ''))
+}
+
 /**
  * A growing heap is compared only with the memory, and a shrinking one only with the tree, because a step in the right
  * direction must not be refused for the limit that it moves away from. Pure.

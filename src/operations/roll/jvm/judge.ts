@@ -4,7 +4,8 @@ import { SECRET_READABLE } from '../../../change/secrets/exposure.ts'
 import { flagName } from '../../../config/launcher/flag-name.ts'
 import { whyManaged } from '../../../ensemble/config-source.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
-import { isSecretFlag } from '../../../hosts/launcher/flags.ts'
+import { isSecretFlag, MAX_HEAP } from '../../../hosts/launcher/flags.ts'
+import { javaComplaint } from '../../../hosts/launcher/java-trial.ts'
 import { askHost } from '../../../hosts/supervisor/host.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -14,9 +15,8 @@ import { rollFinding } from '../findings.ts'
 import { accessAdvice, unwritableRefusal } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
 import { type PlannedFlags, routeOf } from './draft.ts'
-import { plannedHeapProblem } from './heap.ts'
+import { overriddenByHeapSize, plannedHeapProblem } from './heap.ts'
 import { isUnitFile } from './install.ts'
-import { javaComplaint } from './java-trial.ts'
 
 export const HEAP_RISK = 'heap'
 
@@ -54,7 +54,13 @@ export async function judgeFlags(planned: PlannedFlags, env: RollEnv): Promise<J
     findings.push(rollFinding('roll.heap', 'warning', message))
   }
 
-  const complaint = await javaComplaint(next)
+  const [overridden] = overriddenByHeapSize(planned, next.flags)
+  if (overridden !== undefined) {
+    const problem = `${overridden} would have no effect on ${name}, because its launcher also passes ${MAX_HEAP}`
+    return refuse(refusal('jvm-flag', `${problem}. Set the size with --heap`))
+  }
+
+  const complaint = await javaComplaint(next.launcher, next.flags)
   if (complaint !== undefined) {
     return refuse(refusal('jvm-flag', `the Java of ${name} does not start with the new flags: ${complaint}`))
   }

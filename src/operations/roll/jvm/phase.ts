@@ -30,6 +30,7 @@ export function withFlags(
       return changes.join(', ') || 'the files have the flags'
     },
     isDone: (member) => keepsConfig(member) && draftOf(member) === undefined,
+    newFiles: (member) => draftOf(member)?.after.files ?? {},
     changedFlags: (member) => Object.keys(draftOf(member)?.after.flags ?? {}),
     async before(member) {
       const draft = draftOf(member)

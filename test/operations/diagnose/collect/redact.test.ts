@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { redactFlag, redactLine, redactLog, SUSPECT } from '../../../../src/config/redact-log.ts'
 import { knownSecrets } from '../../../../src/operations/diagnose/collect/known-secrets.ts'
-import { redactFlag, redactLine, redactLog, SUSPECT } from '../../../../src/operations/diagnose/collect/redact.ts'
 import { redactProperties } from '../../../../src/operations/diagnose/collect/redact-properties.ts'
 import { PatternSearch } from '../../../../src/support/pattern-search.ts'
 import { SECRET_WORD } from '../../../../src/support/secrets.ts'

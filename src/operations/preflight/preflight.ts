@@ -8,6 +8,7 @@ import { hostKind } from '../../config/topology.ts'
 import { observeQuorumTls, type QuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
+import { withoutRepeatedFaults } from '../../ensemble/preflight/proof.ts'
 import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/preflight/quorum-tls.ts'
 import { routesOf } from '../../ensemble/routes.ts'
 import { checkClientStores } from '../../ensemble/security/client-stores.ts'
@@ -65,7 +66,7 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const tlsVerdict = judgeQuorumTls(tlsEvidence, restarts)
   const timeoutAnswers = tlsEvidence.filter(({ id }) => judged.includes(id)).flatMap(quorumStoreTimeouts)
   const securityAnswers = [...storeAnswers, loginAnswers, tlsVerdict.answers, timeoutAnswers].flat()
-  return { ...tlsVerdict, answers: [memberAnswers, securityAnswers, dataAnswers].flat() }
+  return { ...tlsVerdict, answers: withoutRepeatedFaults([memberAnswers, securityAnswers, dataAnswers].flat()) }
 }
 
 /** A leaving member is left out of the TLS check, unless the change restarts servers or depends on its start. */

@@ -1,9 +1,11 @@
-/* Removes secrets and znode data from the collected diagnostics. Line numbers are preserved. */
+/* Removes secrets and znode data from the logs and the output of servers. Line numbers are preserved. */
 
-import { REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
-import { PatternSearch } from '../../../support/pattern-search.ts'
-import { SECRET_PARAMETER, SECRET_STEM, SECRET_WORD, SUSPECT_NAME } from '../../../support/secrets.ts'
-import { MIN_KNOWN_LENGTH } from './known-secrets.ts'
+import { PatternSearch } from '../support/pattern-search.ts'
+import { SECRET_PARAMETER, SECRET_STEM, SECRET_WORD, SUSPECT_NAME } from '../support/secrets.ts'
+import { REDACTED, redactJvmFlag } from './disclosure.ts'
+
+/** A shorter value would also match ordinary words and numbers in the log. */
+export const MIN_KNOWN_LENGTH = 6
 
 /** A value in escaped quotes (as inside a JSON string), in double quotes or in single quotes. */
 const QUOTED = String.raw`\\"[^"]*"|"(?:[^"\\]|\\.)*"|'[^']*'`

@@ -1,0 +1,41 @@
+/* The costly results about a member's next start, which a scheduled check keeps in its state. */
+
+import type { StoredAssessment } from '../../ensemble/state/state.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
+import { DAY_MS } from '../../support/duration.ts'
+import { sha256 } from '../../support/sha256.ts'
+import type { MemberStart, StartOptions } from './next-start.ts'
+
+interface Member {
+  readonly key: string
+  readonly survey: Survey | undefined
+}
+
+/** Differs for another process, for other changes of its inputs, and for a user with other rights. */
+function fingerprintOf({ survey }: Member): string {
+  return sha256(
+    JSON.stringify([survey?.process?.pid, survey?.inputs, survey?.callerUid, survey?.files.config?.content]),
+  )
+}
+
+/** Undefined if the member has to be examined again. */
+export function keptAssessment(member: Member, { effort, before }: StartOptions): StoredAssessment | undefined {
+  const kept = effort === 'full' ? undefined : before?.members[member.key]?.assessment
+  if (kept === undefined) return undefined
+  const ageMs = Date.now() - Date.parse(kept.at)
+  return ageMs >= 0 && ageMs < DAY_MS && kept.inputs === fingerprintOf(member) ? kept : undefined
+}
+
+/** Undefined unless the result may be kept. */
+export function assessmentOf(
+  member: Member,
+  { answers, pending, bootTrial }: MemberStart,
+  isUnfinished: boolean,
+): StoredAssessment | undefined {
+  const hasFault = answers.some((one) =>
+    one.answer === 'no' ? one.fault !== 'jvm-flags' : 'inputs' in one || 'hasFailed' in one,
+  )
+  if (hasFault || bootTrial?.result === 'failed') return undefined
+  const [proof] = answers.flatMap((one) => (one.answer === 'yes' && one.proof) || [])
+  return { at: new Date().toISOString(), inputs: fingerprintOf(member), proof, pending, isUnfinished }
+}

@@ -1,0 +1,49 @@
+/* Probes the quorum and election ports between the members that serve, as each would use them after a restart. */
+
+import { hostKind } from '../../config/topology.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
+import { networkMembers } from '../../ensemble/network/members.ts'
+import type { PathMember } from '../../ensemble/network/model.ts'
+import { BLOCKED_PATH, executorOf, faultsText, probePaths } from '../../ensemble/network/paths.ts'
+import type { Overview } from '../../ensemble/overview.ts'
+import { type Answer, no } from '../../ensemble/preflight/answer.ts'
+import { hasEnsembleState } from '../../ensemble/votes.ts'
+import { bytesOf } from '../../hosts/survey/next-start.ts'
+import type { PreflightMember } from './preflight.ts'
+
+/** Returns the faults, each for the member that its peers cannot reach. */
+export async function pathAnswers(
+  members: readonly PreflightMember[],
+  overview: Overview,
+  target: Target,
+  signal: AbortSignal,
+): Promise<readonly Answer[]> {
+  const serving = members.filter(({ observed, answer }) => hasEnsembleState(observed) && answer?.state !== 'looking')
+  const listed = networkMembers({ ...overview, membership: null }, target)
+  const pathMembers = serving.map(({ id, votes, answer, survey, executor }): PathMember => {
+    const reported = (peer: number) =>
+      [answer?.membership, ...serving.map((member) => member.answer?.membership), overview.membership]
+        .flatMap((list) => list?.servers.get(BigInt(peer)) ?? [])
+        .find(({ addresses }) => peer === id || addresses.every(({ host }) => hostKind(host) !== 'wildcard'))?.addresses
+    const addressesOf = (peer: number) => reported(peer) ?? listed.find((server) => server.id === peer)?.peers ?? []
+    return {
+      id,
+      votes,
+      listening: answer!.state === 'leading' ? ['election', 'quorum'] : ['election'],
+      electionPort: addressesOf(id)[0]?.electionPort ?? undefined,
+      assumed: reported(id) === undefined,
+      executor: survey === undefined ? null : executorOf(executor ?? undefined),
+      addressesOf,
+      hasChanged: () => false,
+      nextConfig: async () => bytesOf(survey?.files.config) ?? null,
+    }
+  })
+  if (pathMembers.length < 2) return []
+
+  const { faults } = await probePaths(pathMembers, { needs: (_, to) => to.votes, timeoutMs: target.timeoutMs, signal })
+  return [...Map.groupBy(faults, ({ to }) => to)].map(([server, group]) => ({
+    ...no(BLOCKED_PATH, faultsText(group), 'Check the paths with "zkops health network"'),
+    question: 'paths',
+    server,
+  }))
+}
