@@ -16,6 +16,9 @@ input_sources() {
     find -L "$home/lib" "$home/conf" "$home/release" -maxdepth 3 ! -type l ! -name cacerts ! -name "*.jsa" -printf "java %p\n" ;;
   esac
   sed -n "s|^[^/]* r-xp [^/]*\(/.*[.]so[.0-9]*\)\( (deleted)\)*\$|system \1|p" "$process/maps"
+  # The launchers call these programs, and the cache changes with every library that is installed.
+  for program in bash ps grep sed awk nohup sleep dirname start-stop-daemon; do printf "system "; command -v $program || echo; done
+  echo "system /etc/ld.so.cache"
   printf "config %s\n" "$config" "$dynamic" "${data:+$data/myid}"
   sed "s/^/setting /" "$config"
   for service in $own; do

@@ -97,8 +97,10 @@ function isModelled({ kind, path, change }: ChangedInput, evidence: ProofEvidenc
     case 'config':
       return !configuredKeys(config).some((key) => unknownClass(config, key, release)?.level === 'ERROR')
     case 'names':
+      return change === 'replaced' || change === 'rewritten'
+    // An update of the operating system replaces its files.
     case 'system':
-      return true
+      return change === 'replaced'
     case 'named':
       return [...securityFiles(next, release), ...passwordFiles(next, release)].includes(path)
     case 'program':

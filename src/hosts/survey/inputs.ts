@@ -14,7 +14,7 @@ export type InputKind =
   | 'program'
   /** The files of that Java. */
   | 'java'
-  /** The shared libraries and shells of the operating system. */
+  /** The shared libraries and programs of the operating system. */
   | 'system'
   /** A jar, or its directory. */
   | 'library'
@@ -36,8 +36,11 @@ export interface ChangedInput {
   readonly kind: InputKind
   /** The file, a link on its path, or the directory that has lost it. */
   readonly path: string
-  /** `rewritten` is a change in place. `maybe-gone` is an optional file that is missing from a changed directory. */
-  readonly change: 'replaced' | 'rewritten' | 'gone' | 'maybe-gone'
+  /**
+   * A file that is `rewritten` has a new content, and one that is `retouched` a new owner, mode or name. `maybe-gone` is
+   * an optional file that is missing from a changed directory.
+   */
+  readonly change: 'replaced' | 'rewritten' | 'retouched' | 'gone' | 'maybe-gone'
   readonly changedMs: number
 }
 
@@ -146,8 +149,9 @@ function changeOfNewer({ kind, isAbove }: Entry, times: Times, seen: Seen): Chan
   const isPlace = isAbove || kind === 'place' || (kind === 'named' && isDirectory)
   const isOpenToAll = isAbove && (mode & OTHERS_SEARCH) !== 0
   if (isPlace && (changedMs === modifiedMs || isOpenToAll)) return undefined
-  const isRewritten = !isDirectory && seen.isNew(modifiedMs) && createdMs > 0 && !seen.isNew(createdMs)
-  return { change: isRewritten ? 'rewritten' : 'replaced', changedMs }
+  const isSameFile = !isDirectory && createdMs > 0 && !seen.isNew(createdMs)
+  if (!isSameFile) return { change: 'replaced', changedMs }
+  return { change: seen.isNew(modifiedMs) ? 'rewritten' : 'retouched', changedMs }
 }
 
 /** A path may never have existed, so it is gone only if the nearest directory above it has changed. */

@@ -38,7 +38,7 @@ export async function pathAnswers(
       nextConfig: async () => bytesOf(survey?.files.config) ?? null,
     }
   })
-  if (pathMembers.length < 2) return []
+  if (pathMembers.length === 0) return []
 
   const { faults } = await probePaths(pathMembers, { needs: (_, to) => to.votes, timeoutMs: target.timeoutMs, signal })
   return [...Map.groupBy(faults, ({ to }) => to)].map(([server, group]) => ({

@@ -77,6 +77,7 @@ export function surveyedMember(id = 1, config = listing(1, 2, 3)) {
       directories: [dataDir, dataLogDir],
       configDir: { path: '/conf', writable: ALLOWED },
       absent: [],
+      inputs: { changed: [], hidden: [] },
       paths: new Map(paths.map((path) => [path, { readable: ALLOWED, changedMs: 0 }])),
     },
   }
