@@ -3,6 +3,10 @@ import { isSince, type Release } from './release.ts'
 
 export const PROMETHEUS_PROVIDER = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider'
 
+/** The remedy if a server lacks a configured class. The packages of Debian and Kafka lack this provider. */
+export const MISSING_CLASS =
+  'Add the jar of that class and its dependencies to the class path, or remove the setting from zoo.cfg, on every member that has it.'
+
 /** The default up to 3.9. Later releases have none. */
 export const DEFAULT_PROMETHEUS_PORT = '7000'
 

@@ -235,7 +235,7 @@ jars_of() (
   home=${1%/bin/*}
   [ "$home" != /usr/share/zookeeper ] || home=/usr/share/java
   for directory in "" /lib /libs /share/zookeeper /share/java/kafka /build /zookeeper-server/target; do
-    for file in "$home$directory"/*zookeeper-[0-9]*.jar; do [ ! -e "$file" ] || printf "%s\n" "${file##*/}"; done
+    for file in "$home$directory"/*zookeeper-[0-9]*.jar "$home$directory"/*zookeeper-prometheus*.jar; do [ ! -e "$file" ] || printf "%s\n" "${file##*/}"; done
   done
 )
 
@@ -270,6 +270,12 @@ select_services() {
     if [ "$fact_value" = yes ] && [ -n "$_config$_server" ]; then own="$own $_name"; else undecided="$undecided $_name"; fi
   done
 }
+jars_of_config() (
+  select_services "$1"
+  launcher=$(launcher_of_config "$1")
+  for name in $own; do look_up "$name" launcher; launcher=${fact_value:-$launcher}; done
+  [ -z "$launcher" ] || jars_of "$launcher"
+)
 # Prints the files that define the services "own" and "undecided".
 service_files() {
   for _name in $own $undecided; do

@@ -24,6 +24,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     id: 'L-X01',
     code: 'config.skip-acl',
     level: 'ERROR',
+    isRisk: true,
     summary: 'ACL checks are disabled.',
     cause: 'With skipACL=yes, any client can read, change and delete any znode.',
     evidence: 'The line.',
@@ -35,6 +36,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     id: 'L-X02',
     code: 'config.admin-exposed',
     level: 'HIGH',
+    isRisk: true,
     summary: 'The AdminServer is exposed without authentication.',
     cause:
       'The AdminServer listens on all addresses without HTTPS and client certificates. It exposes the configuration file and all system properties, including passwords.',
@@ -59,6 +61,7 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     id: 'L-X03',
     code: 'config.admin-restore',
     level: 'ERROR',
+    isRisk: true,
     summary: 'Any client that can reach the AdminServer can download or replace the tree.',
     cause:
       'Snapshot and restore require all permissions on the root znode, which its default ACL grants to everyone. The ACLs of other znodes are not checked. On loopback, every user of the host is such a client.',

@@ -10,6 +10,7 @@ export const RELEASE_RULES: readonly Rule[] = [
     id: 'L-V01',
     code: 'config.release-loses-data',
     level: 'ERROR',
+    isRisk: true,
     summary: 'This release loses data.',
     cause: '3.9.3 drops transactions when a follower syncs.',
     evidence: 'The release.',

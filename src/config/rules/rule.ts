@@ -112,16 +112,19 @@ export interface Rule {
   readonly id: string
   readonly code: `config.${string}`
   readonly level: Level
+  /** The server works despite an error of this rule. Any other error keeps it from starting or serving. */
+  readonly isRisk?: true | undefined
   readonly explanation: FindingExplanation
   check(context: LintContext): Iterable<Issue>
 }
 
-type Definition<Check = Rule['check']> = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation & { check: Check }
+type Definition<Check = Rule['check']> = Pick<Rule, 'id' | 'code' | 'level' | 'isRisk'> &
+  FindingExplanation & { check: Check }
 type MemberCheck = (member: Member, context: LintContext) => Iterable<MemberIssue>
 
 /** Creates a rule that checks all files together, even if there is only one. */
-export function filesRule({ id, code, level, check, ...explanation }: Definition): Rule {
-  return { id, code, level, explanation, check }
+export function filesRule({ id, code, level, isRisk, check, ...explanation }: Definition): Rule {
+  return { id, code, level, isRisk, explanation, check }
 }
 
 /** Creates a rule that checks each member separately. */

@@ -30,6 +30,7 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     id: 'L-D05',
     code: 'config.force-sync',
     level: 'ERROR',
+    isRisk: true,
     summary: 'Writes are acknowledged before they are on disk.',
     cause: 'forceSync=no. A power failure loses acknowledged writes, and members may diverge.',
     evidence: 'The line.',

@@ -17,6 +17,12 @@ function readRecord(): HostInstallations {
   return parseHostInstallations(text ?? 'host problem the processes and services of this machine cannot be listed')
 }
 
+/** The names of ZooKeeper's own jars in the installation that runs this zoo.cfg. Empty if there is none. */
+export function installedJars(config: string): readonly string[] {
+  const script = `PATH=/usr/bin:/bin:$PATH\n${installationLibrary()}\nfind_services thorough; jars_of_config "$1"`
+  return toolOutput('/bin/sh', ['-c', script, 'sh', config], TIMEOUT_MS)?.match(/.+/g) ?? []
+}
+
 let cache: { readonly pids: string; readonly record: HostInstallations } | undefined
 
 /**

@@ -62,6 +62,8 @@ export interface Installation {
   readonly launcher: Launcher | undefined
   /** The versions of the ZooKeeper jars beside the launcher of a stopped server. */
   readonly versions?: readonly string[]
+  /** The names of those jars. */
+  readonly jars?: readonly string[]
   readonly pidFile: PidFile | undefined
   /** The parent of the running server. */
   readonly parent: { readonly pid: number; readonly program: string } | undefined

@@ -31,6 +31,7 @@ export function installationOf(record: InstallationRecord, running: Running | un
     initScript: record.all(HOST, 'own').find(isInitScript),
     launcher: parseLauncher(record.get(HOST, 'launcher')),
     versions: versionsOfJars(record.all(HOST, 'jar')),
+    jars: record.all(HOST, 'jar'),
     pidFile: parsePidFile(record.get(HOST, 'pidFile')),
     parent: program === undefined ? undefined : { pid: Number(parentPid), program },
     journalUnit: record.get(HOST, 'journal'),

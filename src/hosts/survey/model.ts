@@ -33,6 +33,8 @@ export interface ServerProcess {
   readonly uid: number | undefined
   /** Measured by the host's clock. */
   readonly startedAtMs: number | undefined
+  /** Later than `startedAtMs` if the process began as a script, which may have written zoo.cfg. */
+  readonly javaStartedAtMs?: number | undefined
   /** The start of its host, by the same clock. */
   readonly bootedAtMs?: number | undefined
   readonly umask?: number | undefined
@@ -109,6 +111,8 @@ export interface Survey {
   readonly installation?: Installation | undefined
   /** The release that the next start of a stopped server runs, if its launcher has the jar of exactly one. */
   readonly installedVersion?: string | undefined
+  /** The names of ZooKeeper's own jars beside the launcher of a stopped server. */
+  readonly installedJars?: readonly string[] | undefined
   /** The units that exist to run this server. Unlike `installation`, they are in every survey of a host with systemd. */
   readonly units?: readonly Unit[]
   /** A further unit may run this server. */

@@ -4,7 +4,7 @@
  *   clock NANOSECONDS, host NAME, zone OFFSET    the host's identity and the zone's possible names follow
  *   source inventory|matched|guessed             how the configuration was found
  *   process PID|absent|unknown                   the arguments follow, one on each line
- *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, open
+ *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, java-start, environment, mounts, open
  *   installation                                 the record of installation.sh, in two parts
  *   inherited, image                             from container.sh: JVM flags, and the data directories of the image
  *   logs DIRECTORY                               where the process has a transaction log open
@@ -75,6 +75,7 @@ export function parseSurvey(
     seesNoServer: all('no-server').length > 0,
     installation: withInstallation && all('installation').length > 0 ? installation : undefined,
     installedVersion: installation.versions?.length === 1 ? installation.versions[0] : undefined,
+    installedJars: installation.jars,
     units: installation.units,
     hasUndecidedUnits: installation.undecidedUnits.length > 0,
     memoryBytes: memoryOf(reader, installation, process),

@@ -10,8 +10,10 @@ import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { DirectoryFacts, Facts } from '../../config/rules/rule.ts'
 import { jaasPath } from '../../config/security/login-section.ts'
+import { installedJars } from '../../datadir/installation/local.ts'
 import { zxidFromName } from '../../datadir/names.ts'
 import type { Finding } from '../../support/finding.ts'
+import { checkClassPath } from './check-class-path.ts'
 import { checkStores } from './check-stores.ts'
 
 function readJaas(path: string | undefined): readonly [string, JaasFile][] {
@@ -34,7 +36,10 @@ export function checkAllFiles(members: readonly Member[], release: Release, user
   return {
     directories: new Map([...new Set(paths)].map((path) => [path, directoryFacts(path, mounts)])),
     jaas: new Map(members.map(jaasPath).flatMap(readJaas)),
-    findings: checkStores(members, release, user),
+    findings: [
+      ...checkStores(members, release, user),
+      ...members.flatMap((member) => checkClassPath(member, () => installedJars(resolve(member.file)))),
+    ],
   }
 }
 

@@ -103,7 +103,12 @@ function findingOf(rule: Rule, issue: Issue): Finding {
     file: setting?.file ?? file ?? member.file,
     key: setting?.key ?? key,
     member: id,
-    evidence: { rule: rule.id, ...(setting === undefined ? {} : { line: setting.line }), ...evidence },
+    evidence: {
+      rule: rule.id,
+      ...(rule.isRisk && { isRisk: true }),
+      ...(setting === undefined ? {} : { line: setting.line }),
+      ...evidence,
+    },
     remedy: withDirectoryMove(remedy, rule.code, issue),
   })
 }

@@ -20,6 +20,7 @@ import type { MemberSelection } from '../../input/open.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { contained, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { checkClassPath } from './check-class-path.ts'
 import { readableFileFindings } from './readable-files.ts'
 
 export interface MemberConfigs extends Pick<Target, 'servers' | 'zookeeper'> {
@@ -98,7 +99,8 @@ function loadSurveyed({ id, host }: InventoryServer, survey: Survey, path: strin
   const { properties, writable, hasNextDynamicFile } = nextStart.config
   const myId = readMyId('', view)
   const member = { ...buildMember(file, properties, jvm, dynamic), writable, hasNextDynamicFile, myid: myId }
-  const findings = hostFindings(survey, { file, member: String(id) })
+  const jars = [...(survey.openJars ?? []), ...(survey.installedJars ?? [])]
+  const findings = [...hostFindings(survey, { file, member: String(id) }), ...checkClassPath(member, () => jars)]
   return { member: { ...member, memoryBytes: survey.memoryBytes }, view, problem: null, findings }
 }
 

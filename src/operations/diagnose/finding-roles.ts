@@ -3,16 +3,6 @@
 import type { Draft } from './draft.ts'
 import type { Problem } from './problem.ts'
 
-/** Other lint errors, such as disabled ACL checks, are only risks. */
-const FATAL_LINT: ReadonlySet<string> = new Set([
-  'config.jvm-flag-invalid',
-  'config.myid',
-  'config.no-client-port',
-  'config.rejected',
-  'config.server-lists-differ',
-  'config.shared-port',
-  'config.unknown-class',
-])
 const SYMPTOM = new Set([
   'diagnose.election-loop',
   'diagnose.isolated',
@@ -38,13 +28,19 @@ export const isStandingRisk = ({ code }: Pick<Draft, 'code'>): boolean => STANDI
 const EXIT_VARIANTS = new Set(['exit', 'jvm-crash', 'killed', 'oom-killer'])
 
 /** Configuration advice and notes about the input never explain an outage. */
-export function isCause({ code, severity, source }: Draft): boolean {
-  return source === 'lint' ? severity === 'error' && FATAL_LINT.has(code) : source !== 'input' && severity !== 'info'
+export function isCause({ severity, source, evidence }: Draft): boolean {
+  if (source === 'lint') return severity === 'error' && !evidence?.isRisk
+  return source !== 'input' && severity !== 'info'
 }
 
 /** Whether members log this when another member is absent. A failed lookup of a member's own name is its own fault. */
 export function isSymptom({ code, variant }: Pick<Problem, 'code' | 'variant'>): boolean {
   return SYMPTOM.has(code) && variant !== 'own-name'
+}
+
+/** A server that cannot load a key store or trust store keeps running, but closes every TLS connection. */
+export function isUnloadedStore({ code, variant }: Pick<Problem, 'code' | 'variant'>): boolean {
+  return code === 'diagnose.tls' && variant === 'store'
 }
 
 /** Whether a finding reports the end of a process, rather than a fault in one that still runs. */

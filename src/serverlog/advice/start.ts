@@ -1,3 +1,4 @@
+import { MISSING_CLASS } from '../../config/prometheus.ts'
 import { MISSING_MYID } from '../../config/rules/myid.ts'
 import { type Advice, refine } from './advice.ts'
 
@@ -107,6 +108,13 @@ export const CONFIG_ADVICE: readonly Advice[] = refine('data.config', [
     when: /serverid .* is not a number/,
     phrase: 'found no number in its myid file',
     remedy: 'Write only the id of this server, such as 1, to the file myid in its dataDir.',
+  },
+  {
+    variant: 'class-path',
+    when: /ClassNotFoundException|class was not found/,
+    subject: /ClassNotFoundException: ([\w.$]+)/,
+    phrase: 'lacks a class that its configuration names[ ({})]',
+    remedy: MISSING_CLASS,
   },
   {
     variant: 'unlisted-id',

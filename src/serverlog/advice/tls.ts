@@ -66,7 +66,8 @@ export const TLS_ADVICE: readonly Advice[] = refine('diagnose.tls', [
     variant: 'store',
     when: /Failed to create (?:key|trust) ?manager|X509Exception\$|Error creating SSL context|[Kk]ey[Ss]tore/i,
     phrase: 'could not load its key store or trust store',
-    remedy: 'Check the location, type, password and file permissions of the store. The deepest cause names the fault.',
+    remedy:
+      'Correct the location, type, password or permissions of the store, as the deepest cause in the log says. Check it with "zkops health certs".',
   },
   {
     variant: 'plaintext-peer',

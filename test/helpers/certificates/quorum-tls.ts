@@ -32,7 +32,7 @@ const KEY = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
 const inDays = (days: number): string =>
   new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '')
 
-export function createOpensslCa(commonName = 'ca'): OpensslCa {
+export function createOpensslCa(commonName = 'ca', keyType: 'ec' | 'rsa' = 'ec'): OpensslCa {
   const cwd = mkdtempSync(join(tmpdir(), 'zkops-authority-'))
   const openssl = (args: string): unknown => runOpenssl(args.split(' '), cwd)
   const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
@@ -53,7 +53,7 @@ export function createOpensslCa(commonName = 'ca'): OpensslCa {
       const issuer = flaw === 'foreign issuer' ? 'foreign' : 'ca'
       const signer = selfSigned ? '-selfsign -keyfile key' : `-cert ${issuer}.pem -keyfile ${issuer}.key`
       const dates = `-startdate ${inDays(from)} -enddate ${inDays(expires === undefined ? to : (expires - Date.now()) / 86_400_000)}`
-      openssl(`req ${KEY} -subj /CN=${name} -keyout key -out request`)
+      openssl(`req ${keyType === 'rsa' ? '-newkey rsa:2048 -nodes' : KEY} -subj /CN=${name} -keyout key -out request`)
       openssl(`ca -batch -notext -config config ${signer} ${dates} -extfile extensions -in request -out certificate`)
       return read('key') + read('certificate')
     },

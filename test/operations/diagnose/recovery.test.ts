@@ -230,6 +230,37 @@ test('logs alone lead to the doctor on the host', async () => {
 
 const textsOf = (steps) => steps.map(({ command, manual }) => command ?? manual)
 
+test('a pending edit is not applied while another member fails on its configuration', () => {
+  const edit = (id) => fault('health.restart-pending', id, { severity: 'warning', remedy: 'Run a restart.' })
+  const missingClass = fault('data.config', 3, { source: 'log', variant: 'class-path' })
+  const steps = textsOf(recoveryOf([LEADER, FOLLOWER, DOWN], [missingClass, edit(1), edit(2)]))
+  expect(steps).toEqual([
+    'Remove data.config.',
+    'zkops data repair --member 3',
+    expect.stringMatching(/^Do not restart it yet/),
+    'zkops health check',
+  ])
+  expect(textsOf(recoveryOf([LEADER, FOLLOWER, FOLLOWER], [edit(1)]))).toContain('Run a restart.')
+})
+
+test.each([
+  ['no', 'error'],
+  ['unknown', 'warning'],
+])('a next start that is "%s" is corrected before any other step', (answer, severity) => {
+  const nextStart = fault('health.next-start', 1, { severity, evidence: { answer } })
+  const pause = fault('diagnose.jvm-pause', 2, { source: 'log' })
+  const others = [
+    [pause, fault('health.slow-answer', 2, { consequenceOf: pause.code })],
+    [fault('health.unrecoverable-errors', 1)],
+    [fault('log.checksum', 1, { source: 'host' })],
+  ]
+  for (const faults of others) {
+    expect(textsOf(recoveryOf([FOLLOWER, LEADER, FOLLOWER], [...faults, nextStart]))[0]).toBe(nextStart.remedy)
+  }
+  const steps = textsOf(recoveryOf(SPLIT[0], [...SPLIT[1], nextStart]))
+  expect(steps.slice(-3)).toEqual([nextStart.remedy, 'zkops data repair --member 1', 'zkops health check'])
+})
+
 test('every error of the health check has a step beside an unrelated one, and the last step verifies', () => {
   const unrelated = fault('diagnose.oversized-packet', 2, { source: 'log' })
   for (const { code } of RULES) {
@@ -315,7 +346,7 @@ test('each pod with a full claim gets a purge, and none a repair', () => {
   const full = fault('data.disk-full', 1, { source: 'log', sharedBy: ['1', '2', '3'] })
   const recovery = recoveryOf([FOLLOWER, CRASHING, CRASHING], [full], { collected: { servers } })
   expect(textsOf(recovery)).toEqual([
-    ...['1', '2 --hold', '3 --hold'].flatMap((flags) => [
+    ...['2 --hold', '3 --hold', '1'].flatMap((flags) => [
       `zkops data purge --keep 3 --member ${flags}`,
       'Remove data.disk-full.',
     ]),

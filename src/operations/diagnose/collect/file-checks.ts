@@ -21,15 +21,6 @@ export type FileCheck = Pick<CollectedMember, 'startFaults' | 'fileFaults'>
 /** Large files must not delay the diagnosis for long. The repair examines them again. */
 const TIME_LIMIT_MS = 60_000
 
-/** The listing of the directories, lint and the health check report these faults. */
-const REPORTED_ELSEWHERE: ReadonlySet<string> = new Set([
-  'data.config',
-  'data.directory-changed',
-  'data.disk-full',
-  'data.not-writable',
-  'data.unreadable',
-])
-
 /** Returns the faults of each member, by its id. A member is omitted if its files could not be read in time. */
 export async function fileChecks(
   live: FoundTarget,
@@ -95,7 +86,7 @@ function fileFaultsOf(result: DoctorResult, name: string, isRunning: boolean): r
   if (unknowns.some(({ fact }) => fact === 'dataDir' || fact === 'dataLogDir')) return undefined
   const startFaults = (isRunning ? undefined : startFaultsOf(result)) ?? []
   const errors = provenErrors(result).filter((error) => !startFaults.includes(error))
-  const faults = [...errors.filter(({ code }) => !REPORTED_ELSEWHERE.has(code)), ...result.findings.filter(isCutLog)]
+  const faults = [...errors, ...result.findings.filter(isCutLog)]
   const lossText = `the next start of ${name} drops ${lostRangesText(loss)}`
 
   // Each of these two findings stands for the damage behind it, which a repair of the files must not be advised for.

@@ -7,7 +7,7 @@ export const COLLECT_FINDINGS = {
     cause: 'A firewall blocks the port, the server listens on another address, is still loading its data, or hangs.',
     evidence: 'The process list of the host, and no answer to the health check.',
     remedy:
-      'On the host, run "ss -ltnp" and "echo srvr | nc localhost 2181". If the server answers there, allow the client port in the firewall or network policy.',
+      'On the host, run "ss -ltnp" and "zkops status". If the server answers there, allow the client port in the firewall or network policy.',
     source: 'zkops help collect',
   },
   'diagnose.clock-offset': {

@@ -57,12 +57,16 @@ function withStartFaults(
   if (missingDirectory !== undefined) return [{ ...missingDirectory, blocksStart: true }]
 
   const isSimulated = ({ code }: Finding): boolean => startFaults.some((fault) => fault.code === code)
-  // Lint reports a rejected configuration.
   const simulatedFaults = startFaults
-    .filter(({ code }) => code !== 'data.config' && !listedFaults.some((fault) => fault.code === code))
+    .filter((fault) => isNew(fault, listedFaults))
     .map((fault) => ({ ...fault, member: String(id), message: `server ${id} cannot start: ${reasonOf(fault)}` }))
   const faults = listedErrors.length > 0 ? listedFaults : [...listedFaults, ...simulatedFaults]
   return faults.map((fault) => (isSimulated(fault) ? { ...fault, blocksStart: true } : fault))
+}
+
+/** Lint reports a rejected configuration. */
+function isNew({ code }: Finding, knownFaults: readonly Finding[]): boolean {
+  return code !== 'data.config' && !knownFaults.some((known) => known.code === code)
 }
 
 /** The bundles of earlier releases have the reason only in the message. */
@@ -72,7 +76,7 @@ function reasonOf({ evidence, message }: Finding): string {
 
 /** What the data files have shown beyond `knownFaults`, or a warning if they were due to be read and were not. */
 function fileFindings(
-  { id, readReason, fileFaults }: CollectedMember,
+  { id, readReason, fileFaults, access = [] }: CollectedMember,
   knownFaults: readonly Finding[],
 ): readonly Finding[] {
   const member = String(id)
@@ -83,7 +87,7 @@ function fileFindings(
     const remedy = `Before any restart, run: zkops data doctor --member ${id}`
     return [collectFinding('diagnose.not-collected', 'warning', message, { member, remedy })]
   }
-  const newFaults = (fileFaults ?? []).filter(({ code }) => !knownFaults.some((known) => known.code === code))
+  const newFaults = (fileFaults ?? []).filter((fault) => isNew(fault, [...knownFaults, ...access]))
   return newFaults.map((fault) => {
     const isNamed = fault.message.includes(`server ${id}`)
     return { ...fault, member, message: isNamed ? fault.message : `server ${id}: ${fault.message}` }

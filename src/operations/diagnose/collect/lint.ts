@@ -7,6 +7,7 @@ import { readBytes } from '../../../config/files/server-view.ts'
 import { parseJvmFlags } from '../../../config/jvm-env.ts'
 import type { Member } from '../../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../../config/release.ts'
+import { RULES } from '../../../config/rules/index.ts'
 import { predictVerdict, type Verdict } from '../../../config/verdict/verdict.ts'
 import type { Facts } from '../../../serverlog/events.ts'
 import { numberedName } from '../../../serverlog/member-names.ts'
@@ -80,8 +81,9 @@ function memberDraft(finding: Finding, collected: CollectedMember): Draft {
   const { source } = files.find(({ kind }) => kind === 'config')!
   const inquiry = { command: 'config lint', args: quoted(source), host: { id, name: numberedName(id) } }
   const draft: Draft = { ...finding, member: String(id), source: 'lint', inquiry }
-  // For a server that does not run, even a warning about its start is a lead, so it is judged like an error.
-  const mayBeCause = isCause(process === 'absent' ? { ...draft, severity: 'error' } : draft)
+  // For a server that does not run, even a warning of a rule about its start is a lead.
+  const isAboutStart = RULES.some(({ code, level, isRisk }) => code === finding.code && level === 'ERROR' && !isRisk)
+  const mayBeCause = isCause(draft) || (process === 'absent' && isAboutStart)
   if (mayBeCause && STATIC_FAULTS.has(finding.code) && finding.key !== 'myid') {
     return { ...draft, remedy: `${draft.remedy} ${placeToCorrect(source, collected)}` }
   }

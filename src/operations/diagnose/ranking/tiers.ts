@@ -6,7 +6,7 @@
 
 import { forbidsStop } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
-import { isCause, isSymptom } from '../finding-roles.ts'
+import { isCause, isSymptom, isUnloadedStore } from '../finding-roles.ts'
 import type { Ids } from '../live/present.ts'
 import type { LogFinding } from '../log-findings.ts'
 import type { Problem } from '../problem.ts'
@@ -50,6 +50,9 @@ export function logEntry({ finding, memberIds, impact, incident, root }: LogFind
   if (impact === 'info') return { finding, memberIds, tier: 'advice' }
   if (incident === 'recovered' || incident === 'stopped') {
     return { finding: { ...finding, past: true }, memberIds, tier: 'logged warning' }
+  }
+  if (isUnloadedStore(finding) && memberIds.some((id) => situation.unavailableIds.includes(id))) {
+    return { finding: { ...finding, severity: 'error' }, memberIds, tier: 'cause' }
   }
   if (incident === 'ongoing') return { finding, memberIds, tier: ongoingTier(root, situation) }
   return {

@@ -18,6 +18,8 @@ const RESPONDING: ReadonlySet<MemberCondition> = new Set(['serving', 'cut-off', 
 interface MemberSteps {
   /** These keep writes from being lost, so nothing comes before them. */
   readonly protect: readonly Step[]
+  /** These remove what would fail a start, so they come before anything that may restart a member. */
+  readonly correct: readonly Step[]
   readonly restore: readonly Step[]
 }
 
@@ -44,21 +46,22 @@ export function memberSteps(
   const leader = members.find(({ state, outsider }) => state === 'leading' && !outsider)
   const outage: Outage = { members, leader, faults, evidence, markers: stepMarkers(members, faults) }
   const choice = historyChoice(members, leader, faults, evidence)
-  return choice === undefined ? fullRecovery(outage) : stepsUpToChoice(choice, outage)
+  const steps = choice === undefined ? fullRecovery(outage) : stepsUpToChoice(choice, outage)
+  return { ...steps, correct: obstacleSteps(outage) }
 }
 
-function stepsUpToChoice(choice: readonly Step[], outage: Outage): MemberSteps {
+function stepsUpToChoice(choice: readonly Step[], outage: Outage): Omit<MemberSteps, 'correct'> {
   const { members, leader, markers } = outage
   // A member must not be connected to a leader that may have the wrong history.
   const hasRival = leader !== undefined || members.some(({ isOverruled }) => isOverruled)
   const reconnection = hasRival ? [] : reconnectionSteps(outage)
   return {
     protect: saveSteps(outage).immediate,
-    restore: [...obstacleSteps(outage), ...reconnection, ...choice.map(markers.markEndsConflict)],
+    restore: [...reconnection, ...choice.map(markers.markEndsConflict)],
   }
 }
 
-function fullRecovery(outage: Outage): MemberSteps {
+function fullRecovery(outage: Outage): Omit<MemberSteps, 'correct'> {
   const { members, leader, evidence } = outage
   const outsiders = members.filter((member) => hasOtherHistory(member, leader))
   const repairableMembers = members.filter((member) => !outsiders.includes(member) && !hasUnsavedData(member))
@@ -66,7 +69,6 @@ function fullRecovery(outage: Outage): MemberSteps {
   const saves = saveSteps(outage)
   const setAside = outsiders.map((member) => setAsideStep(member, outage))
   const quorumSteps = [
-    ...obstacleSteps(outage),
     ...reconnectionSteps(outage),
     ...repairableMembers.filter(mayWriteToTornLog).map((member) => failedWriteStep(member, evidence)),
     ...markedRepairSteps(repairableMembers, outage),
@@ -81,7 +83,8 @@ function fullRecovery(outage: Outage): MemberSteps {
 }
 
 function obstacleSteps({ members, evidence, markers }: Outage): readonly Step[] {
-  const removals = members.flatMap((member) => {
+  const missingFirst = members.toSorted((a, b) => Number(isMissing(b)) - Number(isMissing(a)))
+  const removals = missingFirst.flatMap((member) => {
     const steps = obstaclesOf(member, evidence)
     return isMissing(member) ? steps.map(markers.markEndsAbsence) : steps
   })

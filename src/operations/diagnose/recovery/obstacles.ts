@@ -3,14 +3,16 @@
 import { forbidsStop } from '../../../support/finding.ts'
 import { groupDefinedBy } from '../../../support/group.ts'
 import type { Draft } from '../draft.ts'
-import { isBareEnd, isSymptom } from '../finding-roles.ts'
+import { isBareEnd, isSymptom, isUnloadedStore } from '../finding-roles.ts'
 import { commandOn, type Evidence, hasHostAccess, isPod, type MemberFacts } from './evidence.ts'
 import { reasonOf, remedyStep, resolving, type Step } from './steps.ts'
 
 const FILE_FAULT = /^(?:data|log|epoch)\./
+const START_FAULT = /^config\.|^(?:data\.config|diagnose\.start-failed|health\.next-start)$/
 
 const OBSTACLES = new Set([
   'data.config',
+  'data.directory-changed',
   'data.disk-full',
   'data.heap',
   'data.missing',
@@ -38,6 +40,7 @@ const ACCESS = new Set(['data.missing', 'data.not-writable', 'data.unreadable'])
 const SAME_FAULT: readonly FaultNames[] = [
   ['data.disk-full', 'health.disk-usage'],
   ['data.not-writable', 'data.read-only'],
+  ['data.directory-changed', 'moved-data'],
   ['data.config', 'config.rejected', 'config.myid'],
   ['jvm-options', 'config.jvm-flag-invalid'],
 ]
@@ -51,7 +54,9 @@ function isObstacleCode(code: string): boolean {
 }
 
 /** The variant `own-name` is a server that cannot resolve its own host name, and so cannot listen. */
-export const isObstacle = ({ code, variant }: Draft): boolean => isObstacleCode(code) || variant === 'own-name'
+export function isObstacle(fault: Draft): boolean {
+  return isObstacleCode(fault.code) || fault.variant === 'own-name' || isUnloadedStore(fault)
+}
 
 const isMovedData = (fault: Draft): boolean => fault.evidence?.fault === 'moved-data' && !forbidsStop(fault)
 
@@ -68,21 +73,38 @@ export const damageOf = (member: MemberFacts): Draft | undefined =>
 
 const isPendingEdit = ({ code }: Draft): boolean => code === 'health.file-differs' || code === 'health.restart-pending'
 
+const HOLD_BACK =
+  'Do not restart it yet: its files may have the fault that keeps a server from starting. Correct that on every member first.'
+
+/** The remedy of a pending edit is to apply it. Members are usually edited alike, so that waits while any fails to start. */
+export function withEditsHeldBack(
+  findings: readonly Draft[],
+  isPresent: (finding: Draft) => boolean,
+): readonly Draft[] {
+  const failsOnFiles = ({ code }: Draft): boolean => START_FAULT.test(code) && isObstacleCode(code)
+  if (!findings.filter(isPresent).some(failsOnFiles)) return findings
+  const isAppliedByRestart = (finding: Draft): boolean =>
+    isPendingEdit(finding) || finding.code === 'health.stale-store'
+  return findings.map((finding) => (isAppliedByRestart(finding) ? { ...finding, remedy: HOLD_BACK } : finding))
+}
+
 /** The findings about a server list that is wrong, or that the running process has not loaded. */
 export const serverListFaults = ({ faults }: MemberFacts): readonly Draft[] =>
   faults.filter((fault) => fault.evidence?.fault === 'membership' || isPendingEdit(fault))
 
 export function obstaclesOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   const { name, faults, listsNoPeer, outsider } = member
-  // The remedy of a pending edit is to apply it, which must wait until the file is correct.
-  const edits = faults.filter(isPendingEdit)
   // If the configuration was not read, serving outside the quorum suggests a wrong list.
   const hasWrongServerList = listsNoPeer ?? outsider
   if (hasWrongServerList) {
     const manual = 'Copy the server.N entries of the other members into its configuration, but do not restart it.'
     const resolves = serverListFaults(member)
-    return [{ why: `${name} does not have the server list of the ensemble`, manual, resolves }]
+    const nextStartFaults = faults.filter((fault) => fault.code === 'health.next-start' && !resolves.includes(fault))
+    const corrections = nextStartFaults.filter((fault) => needsPerson(fault, member, evidence)).map(remedyStep)
+    return [{ why: `${name} does not have the server list of the ensemble`, manual, resolves }, ...corrections]
   }
+  // The step that corrects the files also ends their pending edits.
+  const edits = faults.filter(isPendingEdit)
   // Once the list of a member outside the quorum is corrected, it is the process that is wrong, not the file.
   const correctedFaults = outsider ? serverListFaults(member) : []
   const obstacles = faults.filter(
@@ -135,11 +157,11 @@ export const isUnstartedPod = ({ id, platform, container }: MemberFacts, evidenc
   platform?.state === 'down' && container === undefined && isPod(id, evidence)
 
 /** A log shows a failed start until the next one, but the host shows whether these obstacles are still there. */
-function isGone({ code, source }: Draft, { condition, listsNoPeer, hasData, access }: MemberFacts): boolean {
+function isGone({ code, source, variant }: Draft, { condition, listsNoPeer, hasData, access }: MemberFacts): boolean {
   if (source !== 'log' || condition !== 'down') return false
-  // If the configuration was read and is still wrong, lint has a finding of its own.
+  // If the configuration was read and is still wrong, lint has a finding of its own. It does not see the class path.
   const wasConfigLinted = listsNoPeer !== undefined
-  if (code === 'data.config') return wasConfigLinted
+  if (code === 'data.config') return wasConfigLinted && variant !== 'class-path'
   return ACCESS.has(code) && hasData === true && access?.length === 0
 }
 

@@ -14,14 +14,18 @@ import { listText } from '../problem.ts'
 import type { DiagnoseResult } from '../result.ts'
 import { type Evidence, memberFacts } from './evidence.ts'
 import { memberSteps } from './member-steps.ts'
+import { withEditsHeldBack } from './obstacles.ts'
 import { realizedRisks, remedySteps } from './remaining.ts'
 import { ensembleStep, type Step } from './steps.ts'
 
+const isPresentFault = (finding: Draft): boolean => isCause(finding) && !finding.past && !finding.recovered
+
 export function planRecovery(
-  drafts: readonly Draft[],
+  allDrafts: readonly Draft[],
   evidence: Evidence,
 ): Pick<DiagnoseResult, 'findings' | 'recovery'> {
-  const faults = drafts.filter((finding) => isCause(finding) && !finding.past && !finding.recovered)
+  const drafts = withEditsHeldBack(allDrafts, isPresentFault)
+  const faults = drafts.filter(isPresentFault)
   const steps = faults.length === 0 ? [] : stepsFor(faults, realizedRisks(drafts, faults), evidence)
   const findings = drafts.map((finding) => {
     const next = steps.find(({ isNextFor }) => isNextFor?.includes(finding))?.command
@@ -40,17 +44,19 @@ function stepsFor(faults: readonly Draft[], risks: readonly Draft[], evidence: E
     return [{ why: "the recovery depends on the state of the members' hosts", command: diagnoseCommand(target) }]
   }
   const members = memberFacts(faults, evidence)
-  const { protect, restore } = memberSteps(members, faults, evidence)
+  const { protect, correct, restore } = memberSteps(members, faults, evidence)
+  const ownSteps = [...protect, ...correct, ...restore]
 
-  const resolvedFaults = new Set([...protect, ...restore].flatMap(({ resolves = [] }) => resolves))
+  const resolvedFaults = new Set(ownSteps.flatMap(({ resolves = [] }) => resolves))
   const unresolvedFaults = faults.filter(
     (fault) => !resolvedFaults.has(fault) && !faults.some(({ code }) => code === fault.consequenceOf),
   )
   const causes = unresolvedFaults.filter(({ code }) => faults.some(({ consequenceOf }) => consequenceOf === code))
   const others = unresolvedFaults.filter((fault) => !causes.includes(fault))
   return [
-    ...(collected === undefined ? [] : accessSteps([...protect, ...restore])),
+    ...(collected === undefined ? [] : accessSteps(ownSteps)),
     ...protect,
+    ...correct,
     ...remedySteps(causes, faults[0]),
     ...restore,
     ...remedySteps([...others, ...risks], faults[0]),

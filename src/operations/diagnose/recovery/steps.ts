@@ -143,9 +143,9 @@ export function remedyStep(finding: Draft): Step {
 }
 
 /** The setting or the log message that a general remedy refers to. */
-function detailOf({ code, source, excerpt, file = 'zoo.cfg', key = basename(file) }: Draft): string {
+function detailOf({ code, variant, source, excerpt, file = 'zoo.cfg', key = basename(file) }: Draft): string {
   if (source === 'lint') return ` (${key})`
-  const isGeneralFailure = code.endsWith('.start-failed') || code === 'data.config'
+  const isGeneralFailure = code.endsWith('.start-failed') || (code === 'data.config' && variant !== 'class-path')
   return isGeneralFailure && excerpt ? ` (${excerpt})` : ''
 }
 
