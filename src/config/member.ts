@@ -36,6 +36,8 @@ export interface Member {
   readonly flags: ReadonlyMap<string, Setting>
   /** The server may have JVM flags that are not in `flags`. */
   readonly hasUnknownFlags?: boolean
+  /** The major version of the server's Java, if it is known. */
+  readonly java?: number | undefined
   /** Null if the JVM flags are unknown. */
   readonly jvm: JvmEnv | null
   readonly dynamic: { readonly file: string; readonly settings: readonly Setting[] } | null

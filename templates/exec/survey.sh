@@ -184,6 +184,8 @@ else
   section cwd "$cwd"
   section status; cat "$process/status" "$process/limits"; grep ^btime /proc/stat
   section stat "$(sed "s/^.*) //" "$process/stat")"
+  # A launcher that ends with exec passes its start time on to Java. The second thread shows when Java itself began.
+  section java-start "$(sed "s/^.*) //" "$process"/task/*/stat | cut -d " " -f 20 | sort -n | sed -n 2p)"
   # The program is not run to learn its version, because exec may be root and the process anyone's.
   section java; [ -z "$bin" ] || grep -h ^JAVA_VERSION= "${bin%/*}/../release" "${bin%/*}/../../release"
   section environment; words "$process/environ" | grep -E "$variables"; try head -c 0 "$process/environ"

@@ -3,7 +3,20 @@ import { loadMember } from '../../src/config/files/load.ts'
 import { judgeCipherSuites } from '../../src/config/security/cipher-suites.ts'
 
 const [RSA, ECDSA] = ['TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256', 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256']
+const STATIC_RSA = 'TLS_RSA_WITH_AES_256_GCM_SHA384'
 const STORE = { prefix: 'ssl.', role: 'keyStore', sides: ['server', 'client'] }
+
+test.each([
+  [25, STATIC_RSA, 'no'],
+  [25, `${STATIC_RSA},${ECDSA}`, 'no'],
+  [25, `${STATIC_RSA},${RSA}`, 'yes'],
+  [17, STATIC_RSA, 'unknown'],
+  [undefined, STATIC_RSA, 'unknown'],
+])('Java %s with the suites %s', (java, suites, answer) => {
+  const { member } = loadMember('/zoo.cfg', Buffer.from(`ssl.ciphersuites=${suites}`))
+  const verdict = judgeCipherSuites({ ...member, java }, STORE, { publicKey: { asymmetricKeyType: 'rsa' } })
+  expect(verdict).toMatchObject(answer === 'yes' ? { answer } : { answer, why: expect.stringContaining(STATIC_RSA) })
+})
 
 test.each([
   ['ec', '', 'yes'],

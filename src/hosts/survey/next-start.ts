@@ -12,6 +12,7 @@ import type { ShellFile } from '../../config/launcher/shell.ts'
 import { type Member, type Setting, settingsOf } from '../../config/member.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { utf8 } from '../../net/remote/frame.ts'
+import { javaMajor } from '../../support/java-version.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { systemProperties } from './flags.ts'
 import type { RemoteFile, Survey } from './model.ts'
@@ -60,6 +61,7 @@ function parseNextStart(id: number, survey: Survey, file: string, bytes: Uint8Ar
     settings,
     flags: new Map(flags.map(([key, value]) => [key, { key, value, file, line: 0 }])),
     hasUnknownFlags: !survey.flagsComplete,
+    java: javaMajor(survey.process?.javaVersion ?? ''),
     jvm: launcherEnv(survey, file),
     dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: source.entries },
     ensemble: readEnsemble(source.entries),
@@ -119,7 +121,7 @@ export function launcherEnv(
 export const SLACK_MS = 2000
 
 export function isAfterStart(survey: Survey | undefined, timeMs: number | undefined): boolean {
-  const started = survey?.process?.startedAtMs
+  const started = survey?.process?.javaStartedAtMs ?? survey?.process?.startedAtMs
   return started !== undefined && timeMs !== undefined && timeMs > started + SLACK_MS
 }
 

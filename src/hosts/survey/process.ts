@@ -29,12 +29,14 @@ export function processOf({ detail, text }: SectionReader): ServerProcess | unde
   const bootSeconds = field('btime')
   const swappedKib = field('VmSwap:')
   const umask = /^Umask:\s+([0-7]+)/m.exec(text('status'))?.[1]
-  const ticks = detail('stat').split(' ')[START_FIELD]
+  const timeOf = (ticks: string | undefined): number | undefined =>
+    bootSeconds && ticks ? 1000 * bootSeconds + TICK_MS * Number(ticks) : undefined
   return {
     pid: Number(detail('process')),
     // The line has the real uid first, and then the effective one.
     uid: field('Uid:\\s+\\d+'),
-    startedAtMs: bootSeconds && ticks ? 1000 * bootSeconds + TICK_MS * Number(ticks) : undefined,
+    startedAtMs: timeOf(detail('stat').split(' ')[START_FIELD]),
+    javaStartedAtMs: timeOf(detail('java-start')),
     bootedAtMs: bootSeconds && 1000 * bootSeconds,
     umask: umask === undefined ? undefined : Number.parseInt(umask, 8),
     swappedBytes: swappedKib === undefined ? undefined : 1024 * swappedKib,

@@ -23,9 +23,17 @@ export async function runOptionalChecks(
 ): Promise<{ facts: Facts; findings: readonly Finding[] }> {
   const findings: Finding[] = []
   let facts = NO_FACTS
+  if (detect) {
+    const { hostFacts } = await import('../../config/files/host-facts.ts')
+    facts = { ...facts, host: hostFacts() }
+  }
   if (checkFiles) {
     const { checkAllFiles } = await import('./check-files.ts')
-    const fileChecks = checkAllFiles(members, release, user)
+    const withJava = (member: Member): Member => ({
+      ...member,
+      java: facts.host?.javaVersion?.(member.jvm?.java ?? undefined),
+    })
+    const fileChecks = checkAllFiles(members.map(withJava), release, user)
     facts = { ...facts, directories: fileChecks.directories, jaas: fileChecks.jaas }
     findings.push(...fileChecks.findings)
     const { checkDirectories } = await import('./check-directories.ts')
@@ -42,10 +50,6 @@ export async function runOptionalChecks(
     const nameChecks = await checkNames(members)
     facts = { ...facts, addresses: nameChecks.addresses }
     findings.push(...nameChecks.findings)
-  }
-  if (detect) {
-    const { hostFacts } = await import('../../config/files/host-facts.ts')
-    facts = { ...facts, host: hostFacts() }
   }
   signal.throwIfAborted()
   return { facts, findings }

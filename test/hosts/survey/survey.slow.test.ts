@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { locateDirectories } from '../../../src/hosts/survey/locate-directories.ts'
+import { predatesConfig } from '../../../src/hosts/survey/next-start.ts'
 import { type SurveyOptions, surveyHost } from '../../../src/hosts/survey/survey.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
@@ -144,6 +145,20 @@ asRoot("names the volume that is mounted on a server's directory", async () => {
   await start(config, [], `unshare -m sh -c 'mount --bind "$0" "${logs}" && exec "$@"' "${volume}"`)
   const { dataDir, dataLogDir } = await survey({ config })
   expect([dataDir, dataLogDir].map((one) => one!.mountRoot!.endsWith('/volume/_data'))).toEqual([false, true])
+})
+
+test('a zoo.cfg that the entry script has written is no edit after the start', async () => {
+  const { config } = install()
+  // Node stands in for Java, because both start their threads at once.
+  const script = `sleep 3.2; touch "$2"; exec -a java node -e 'console.log(); setInterval(() => {}, 1000)' "$@"`
+  const child = spawn('bash', ['--norc', '-c', script, 'bash', MAIN, config])
+  onTestFinished(() => void child.kill('SIGKILL'))
+  await once(child.stdout, 'data')
+  const surveyed = await survey({ config })
+  expect(surveyed.process?.pid).toBe(child.pid)
+  expect(predatesConfig(surveyed)).toBe(false)
+  utimesSync(config, Date.now() / 1000 + 5, Date.now() / 1000 + 5)
+  expect(predatesConfig(await survey({ config }))).toBe(true)
 })
 
 asRoot('sees a mount that is read-only only for the server, as with ProtectSystem', async () => {

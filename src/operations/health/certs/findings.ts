@@ -105,9 +105,11 @@ export const CERTS_FINDINGS = {
   },
   'certs.plain': {
     summary: 'A port that should use TLS does not.',
-    cause: 'The server runs with an older configuration, or another program uses the port.',
+    cause:
+      'The server runs with an older configuration, its Java disables all configured cipher suites, or another program uses the port.',
     evidence: 'The port and its response.',
-    remedy: 'Check which process listens on the port. To apply a changed configuration, run "zkops roll restart".',
+    remedy:
+      'Check which process listens on the port, and search the log for "No appropriate protocol". To apply a changed configuration, run "zkops roll restart".',
     source: 'a TLS handshake',
   },
   'certs.unreachable': {

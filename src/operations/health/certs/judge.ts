@@ -43,7 +43,7 @@ function* failedPorts({ ports }: CertificateCheckInput): Generator<Finding> {
 }
 
 const PLAIN_CLIENT_PORT =
-  'Check that this is the secureClientPort. A server that cannot load its stores also closes every connection: search its log for "Failed to initialize a channel"'
+  'Check that this is the secureClientPort. A server that cannot load its stores, or whose Java disables all of ssl.ciphersuites, also closes every connection: search its log for "Failed to initialize a channel" and "No appropriate protocol"'
 
 /** The other ports expect the certificate of a member, so they may refuse that of a client. */
 function* refusedHandshakes({ ports, caller }: CertificateCheckInput): Generator<Finding> {
