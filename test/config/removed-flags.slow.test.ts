@@ -13,10 +13,11 @@ const OPTIONS = `+UseConcMarkSweepGC -UseConcMarkSweepGC +UseParNewGC +CMSParall
   +PrintGCTimeStamps +PrintGCDateStamps +PrintGCDetails +PrintGC +PrintGCCause +PrintGCApplicationStoppedTime
   +PrintTenuringDistribution +PrintHeapAtGC +PrintAdaptiveSizePolicy +PrintReferenceGC +PrintPromotionFailure
   PrintFLSStatistics=1 +PrintSafepointStatistics +UseGCLogFileRotation NumberOfGCLogFiles=5 GCLogFileSize=10M PermSize=64m
-  MaxPermSize=128m +AggressiveOpts +UseBiasedLocking +UseFastAccessorMethods MaxRAMFraction=2 +UseG1GC +DisableExplicitGC`
+  MaxPermSize=128m +AggressiveOpts +UseBiasedLocking +UseFastAccessorMethods MaxRAMFraction=2 +UseG1GC +DisableExplicitGC
+  InitialRAMFraction=64 MinRAMFraction=2 +ScavengeBeforeFullGC BiasedLockingStartupDelay=0`
   .split(/\s+/)
   .map((option) => `-XX:${option}`)
-  .concat('-Xincgc', '-d64')
+  .concat('-Xincgc', '-d64', ...['', '=allow', '=disallow'].map((value) => `-Djava.security.manager${value}`))
 const CMS = '-XX:+UseConcMarkSweepGC'
 
 async function severities(env: string, ...args: readonly string[]): Promise<readonly string[]> {

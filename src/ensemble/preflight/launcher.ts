@@ -61,8 +61,12 @@ export function judgeNextFlags(evidence: LauncherEvidence, next: NextStart): Out
     const problem = `server ${id} would lose the JVM flags ${lost.map(lossText).join(', ')}${otherChanges}`
     return { ...no('jvm-flags', problem, KEEP_FLAGS), starts: true }
   }
+  const isTried = added.length === 0 || evidence.trial?.result === 'started' || nextCommand.javaVerdict !== undefined
   return passIfExamined(
-    [checkItem('the next command line', !nextCommand.mayChange, SETUP_GAPS.ownRestart)],
+    [
+      checkItem('the next command line', isTried, `it adds ${added.map(redactJvmFlag).join(' ')}, which is untried`),
+      checkItem('the restart command', !nextCommand.mayChange, SETUP_GAPS.ownRestart),
+    ],
     changes === '' ? undefined : `the restart changes the JVM flags of server ${id}: ${changes}`,
   )
 }

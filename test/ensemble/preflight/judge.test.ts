@@ -12,8 +12,8 @@ function answersAfter(...changes) {
   for (const change of changes) change(member)
   const peers = [2, 3].map((id) => given.surveyedMember(id))
   peers[0].answer.state = 'leading'
-  // host-risks.test.ts has the cases of these questions.
-  return judgeMember(member, peers).filter(({ question }) => !['boot', 'memory', 'volume'].includes(question))
+  // host-risks.test.ts and proof.test.ts have the cases of these questions.
+  return judgeMember(member, peers).filter(({ question }) => !['boot', 'memory', 'volume', 'start'].includes(question))
 }
 
 /** The faults (`~` if the member still starts), unknowns (`?`) and warnings (`!`) of a member with these changes. */
@@ -262,7 +262,7 @@ test.each([
   ],
   ['the same in a file that it has started with', [set('survey.launchers.0.content', 'JVMFLAGS=-Xmx4gb')], ''],
   ['a flag that only Java can judge', [flags('-XX:+UseConcMarkSweepGC')], 'launcher?'],
-  ['a lost flag', [set('nextCommand.flags', [])], 'jvm-flags'],
+  ['a lost flag', [set('nextCommand.flags', [])], 'jvm-flags~'],
   ['no launcher', [set('nextCommand', undefined)], 'launcher?'],
 
   ['an empty data directory', [snapshots('currentEpoch'), logs()], 'empty-data'],

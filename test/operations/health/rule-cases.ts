@@ -1,3 +1,4 @@
+import type { PendingChange } from '../../../src/ensemble/preflight/pending.ts'
 import type { PortAnswer } from '../../../src/ensemble/client-ports/check.ts'
 import type { PortFault } from '../../../src/ensemble/client-ports/judge.ts'
 import { type Answer, no, unknown } from '../../../src/ensemble/preflight/answer.ts'
@@ -38,6 +39,7 @@ export interface RuleCase {
   readonly local?: Partial<LocalFacts>
   /** An answer of the preflight for server 1. */
   readonly nextStart?: Answer
+  readonly pending?: readonly PendingChange[]
   readonly certificates?: HealthDetails['certificates']
   readonly clients?: Readonly<Record<string, TopClient>>
   readonly data?: HealthDetails['data']
@@ -1052,7 +1054,15 @@ export const RULE_CASES: readonly RuleCase[] = [
     local: config({ differences: [{ key: 'tickTime', runs: '2000', says: '3000' }] }),
   },
   { code: 'health.file-differs', severity: null, local: config({}) },
-  { code: 'health.next-start', severity: 'error', nextStart: { ...FAULT, question: 'membership', server: 1 } },
+  { code: 'health.next-start', severity: 'warning', nextStart: { ...FAULT, question: 'membership', server: 1 } },
+  { code: 'health.next-start', severity: 'error', members: { 2: down }, nextStart: { ...FAULT, question: 'start', server: 1 } },
+  {
+    code: 'health.next-start',
+    severity: 'warning',
+    nextStart: { answer: 'unknown', why: 'changed', warning: 'untested', inputs: ['/a.jar'], question: 'start', server: 1 },
+  },
+  { code: 'health.restart-pending', severity: 'warning', pending: [{ subject: 'Java', running: '17.0.9', next: '25' }] },
+  { code: 'health.restart-pending', severity: 'info', pending: [{ subject: 'Java', running: '17.0.9', next: '17.0.12' }] },
   {
     code: 'health.next-start',
     severity: 'warning',

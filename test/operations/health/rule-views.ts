@@ -113,7 +113,7 @@ export function findings(one: Partial<RuleCase>) {
   const disk = { directory: '/zk', usedPercent: one.disk ?? 5, freeBytes: 10 }
   const local = new Map([['1', { ...LOCAL, disks: [disk], ...one.local }]])
   const { certificates = [], clients = {}, data, backup, measured } = one
-  const nextStarts = new Map([['1', one.nextStart === undefined ? [] : [one.nextStart]]])
+  const nextStarts = new Map([['1', { answers: [one.nextStart ?? []].flat(), pending: one.pending ?? [] }]])
   const looked = { local, nextStarts, certificates, clients: new Map(Object.entries(clients)), data, backup, measured }
   const hostFailures = new Map(one.exec ? [['1', { why: `exec ${one.exec}`, timedOut: one.exec === 'times out' }]] : [])
   const view = healthView(overview(one), { ...EXPECTED, ...one.expected }, stateBefore(one), {

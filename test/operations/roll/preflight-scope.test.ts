@@ -1,21 +1,23 @@
 import { expect, test } from 'vitest'
+import { firstRefusal } from '../../../src/ensemble/preflight/answer.ts'
 import { rollPreflight } from '../../../src/operations/roll/checks/preflight.ts'
 import { preflightNotes } from '../../../src/operations/roll/checks/preflight-report.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 
-// This mock finds a fault in the disk and in the files of every member that it is asked about.
+// This mock finds a fault in the disk and in the files of every member that it is asked about, and an untested start.
 replaceExports(await import('../../../src/operations/preflight/preflight.ts'), {
   preflight: async ({ judged }) => ({
-    answers: [...new Set(judged)].flatMap((server) =>
-      ['disk', 'config', 'config-directory'].map((question) => ({ question, server, answer: 'no' })),
-    ),
+    answers: [...new Set(judged)].flatMap((server) => [
+      ...['disk', 'config', 'config-directory'].map((question) => ({ question, server, answer: 'no' })),
+      { question: 'start', server, answer: 'unknown', warning: 'untested', inputs: ['/lib/a.jar'] },
+    ]),
   }),
 })
 replaceExports(await import('../../../src/change/restart/sessions.ts'), { rollAccess: async () => ({ auth: null }) })
 
-async function faultsOfOthers(id: number) {
-  const view = rollView({ states: 'FFLO', observers: [4] })
+async function answersOf(id: number, states = 'FFLO') {
+  const view = rollView({ states, observers: [4] })
   const roll = {
     kind: { kind: 'roll restart', phases: [{}] },
     members: [],
@@ -24,7 +26,11 @@ async function faultsOfOthers(id: number) {
     actions: { executor: () => ({ exec: null }) },
   }
   const { answers } = await rollPreflight(view, [{ id, phase: 0 }], new Map(), roll as never)
-  return answers.filter(({ server }) => server !== id).map(({ question, server }) => `${question} ${server}`)
+  return answers
+}
+
+async function faultsOfOthers(id: number) {
+  return (await answersOf(id)).filter(({ server }) => server !== id).map(({ question, server }) => `${question} ${server}`)
 }
 
 test('the plan lists a question as checked only if every member passed, with the limits of the data comparison', () => {
@@ -34,6 +40,16 @@ test('the plan lists a question as checked only if every member passed, with the
     'checked: the release accepts zoo.cfg; the members have the same data (without ACLs)',
     'not checked: whether the data disks are writable and have space: server 2 (unseen)',
   ])
+})
+
+test.each([
+  [1, 'FFLO', undefined],
+  [1, 'FDLO', 'refused.config'],
+  [4, 'FDLO', undefined],
+])('an untested start of server %i among %s: %s', async (id, states, code) => {
+  const answers = (await answersOf(id, states)).filter(({ question }) => question === 'start')
+  expect(firstRefusal(answers, [])?.code).toBe(code)
+  expect(firstRefusal(answers, ['untested-start'])).toBeNull()
 })
 
 test('the disks of the other voters matter only to the restart of the leader', async () => {

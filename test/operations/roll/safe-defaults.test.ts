@@ -108,6 +108,17 @@ test.each([
 })
 
 test.each([
+  [['-Xmx128m'], 'refused.jvm-flag'],
+  [[], undefined],
+])('a heap percentage beside %j: %s', async (others, code) => {
+  const flag = '-XX:MaxRAMPercentage=5'
+  const draft = { before: { files: {} }, after: { files: {}, flags: { '-XX:MaxRAMPercentage': flag } } }
+  const launcher = { command: { flags: others }, tryJava: async () => undefined }
+  const planned = { member: MEMBER, draft, next: { launcher, flags: [...others, flag] } }
+  expect((await judgeFlags(planned, envWith('true'))).refused?.code).toBe(code)
+})
+
+test.each([
   ['ssh {host} sudo reboot', 'disabled', [], 'refused.boot'],
   ['ssh {host} sudo /sbin/shutdown -r now', 'disabled', [], 'refused.boot'],
   ['ssh {host} sudo reboot', 'disabled', ['boot'], undefined],
