@@ -45,7 +45,10 @@ test('a new link on the way is a change, and only the first Java in PATH counts'
 
 test("the server's own rewrite of its configuration is no change, but a later edit is", () => {
   const after = (seconds) => {
-    const files = { config: { path: '/cfg', modifiedMs: 1000 * seconds }, dynamic: { path: '/dyn', modifiedMs: 200_000 } }
+    const files = {
+      config: { path: '/cfg', modifiedMs: 1000 * seconds },
+      dynamic: { path: '/dyn', modifiedMs: 200_000 },
+    }
     return changes(['present config input /cfg'], [`${seconds} ${seconds} 200 81a4 /cfg`], { files })
   }
   expect(after(200)).toEqual([])
@@ -61,7 +64,9 @@ test.each([
 })
 
 test('any output can be parsed', async () => {
-  const lines = fc.array(fc.oneof(fc.string(), fc.constantFrom('missing program above /', 'present java input x', '1 2 W f x')))
+  const lines = fc.array(
+    fc.oneof(fc.string(), fc.constantFrom('missing program above /', 'present java input x', '1 2 W f x')),
+  )
   await fc.assert(
     fc.property(lines, lines, (inputs, times) => {
       expect(changes(inputs, times) ?? []).toBeInstanceOf(Array)
@@ -72,7 +77,11 @@ test('any output can be parsed', async () => {
 
 test.each([
   [['Starting ...', "Unrecognized VM option 'X'", 'Error: Could not create'], "Unrecognized VM option 'X'", false],
-  [['java.io.IOException: a', '\tat b', 'Caused by: java.lang.ClassNotFoundException: c'], 'ClassNotFoundException: c', false],
+  [
+    ['java.io.IOException: a', '\tat b', 'Caused by: java.lang.ClassNotFoundException: c'],
+    'ClassNotFoundException: c',
+    false,
+  ],
   [['java.io.IOException: password=hunter2'], 'password=[redacted]', false],
   [['Caused by: javax.security.auth.login.LoginException: Network is unreachable'], 'LoginException', true],
   [['curl: (6) Could not resolve host: vault', 'error: no secret'], 'Could not resolve host', true],

@@ -21,7 +21,15 @@ test.each(FAULTS.filter((fault) => fault !== 'empty-data'))('%s is accepted by i
 })
 
 test('reconfig has an --accept value for every fault that it refuses', () => {
-  const onlyRolls = ['config.jvm-flag-invalid', 'untested-start', 'empty-data', 'moved-data', 'data-rejected', 'client-port', 'login']
+  const onlyRolls = [
+    'config.jvm-flag-invalid',
+    'untested-start',
+    'empty-data',
+    'moved-data',
+    'data-rejected',
+    'client-port',
+    'login',
+  ]
   expect(FAULTS.filter((fault) => !RECONFIG.accept.options.includes(fault))).toEqual(onlyRolls)
 })
 

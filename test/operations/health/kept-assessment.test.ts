@@ -5,7 +5,9 @@ import { surveyedMember } from '../../helpers/builders/preflight-member.ts'
 
 const member = () => ({ ...surveyedMember(), key: '1' })
 const PASSED = { answers: [{ answer: 'yes', proof: 'tried' }], pending: [] }
-const stored = (fields = {}) => ({ members: { 1: { assessment: { ...assessmentOf(member(), PASSED, false), ...fields } } } })
+const stored = (fields = {}) => ({
+  members: { 1: { assessment: { ...assessmentOf(member(), PASSED, false), ...fields } } },
+})
 
 test('a scheduled check reuses a proof for a day, and a check by hand never does', () => {
   expect(keptAssessment(member(), { effort: 'scheduled', before: stored() })?.proof).toBe('tried')
@@ -25,6 +27,9 @@ test.each([
   expect(keptAssessment(changed, { effort: 'monitor', before: stored() })).toBeUndefined()
 })
 
-test.each([{ answer: 'no', fault: 'blocked-path' }, { answer: 'unknown', inputs: ['/a.jar'] }])('%j is not kept', (answer) => {
+test.each([
+  { answer: 'no', fault: 'blocked-path' },
+  { answer: 'unknown', inputs: ['/a.jar'] },
+])('%j is not kept', (answer) => {
   expect(assessmentOf(member(), { ...PASSED, answers: [...PASSED.answers, answer] }, false)).toBeUndefined()
 })

@@ -1,7 +1,7 @@
-import type { PendingChange } from '../../../src/ensemble/preflight/pending.ts'
 import type { PortAnswer } from '../../../src/ensemble/client-ports/check.ts'
 import type { PortFault } from '../../../src/ensemble/client-ports/judge.ts'
 import { type Answer, no, unknown } from '../../../src/ensemble/preflight/answer.ts'
+import type { PendingChange } from '../../../src/ensemble/preflight/pending.ts'
 import type { HealthState } from '../../../src/ensemble/state/state.ts'
 import type { TopClient } from '../../../src/net/observe/connections.ts'
 import type { MemberAddress, MemberResponse } from '../../../src/net/observe/model.ts'
@@ -1055,14 +1055,34 @@ export const RULE_CASES: readonly RuleCase[] = [
   },
   { code: 'health.file-differs', severity: null, local: config({}) },
   { code: 'health.next-start', severity: 'warning', nextStart: { ...FAULT, question: 'membership', server: 1 } },
-  { code: 'health.next-start', severity: 'error', members: { 2: down }, nextStart: { ...FAULT, question: 'start', server: 1 } },
+  {
+    code: 'health.next-start',
+    severity: 'error',
+    members: { 2: down },
+    nextStart: { ...FAULT, question: 'start', server: 1 },
+  },
   {
     code: 'health.next-start',
     severity: 'warning',
-    nextStart: { answer: 'unknown', why: 'changed', warning: 'untested', inputs: ['/a.jar'], question: 'start', server: 1 },
+    nextStart: {
+      answer: 'unknown',
+      why: 'changed',
+      warning: 'untested',
+      inputs: ['/a.jar'],
+      question: 'start',
+      server: 1,
+    },
   },
-  { code: 'health.restart-pending', severity: 'warning', pending: [{ subject: 'Java', running: '17.0.9', next: '25' }] },
-  { code: 'health.restart-pending', severity: 'info', pending: [{ subject: 'Java', running: '17.0.9', next: '17.0.12' }] },
+  {
+    code: 'health.restart-pending',
+    severity: 'warning',
+    pending: [{ subject: 'Java', running: '17.0.9', next: '25' }],
+  },
+  {
+    code: 'health.restart-pending',
+    severity: 'info',
+    pending: [{ subject: 'Java', running: '17.0.9', next: '17.0.12' }],
+  },
   {
     code: 'health.next-start',
     severity: 'warning',

@@ -30,7 +30,9 @@ async function answersOf(id: number, states = 'FFLO') {
 }
 
 async function faultsOfOthers(id: number) {
-  return (await answersOf(id)).filter(({ server }) => server !== id).map(({ question, server }) => `${question} ${server}`)
+  return (await answersOf(id))
+    .filter(({ server }) => server !== id)
+    .map(({ question, server }) => `${question} ${server}`)
 }
 
 test('the plan lists a question as checked only if every member passed, with the limits of the data comparison', () => {
