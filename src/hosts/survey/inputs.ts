@@ -104,15 +104,15 @@ export function inputsOf(
 }
 
 function entryOf(line: string): Entry {
-  const [, status, kind, role, path] = /^(\w+) (\w+) (\w+) (.*)/.exec(line) ?? []
-  return { status, kind, isAbove: role === 'above', path: path ?? '' } as Entry
+  const [, status, kind, role, path] = /^(\w+) (\w+) (\w+) (\/.*)/.exec(line) ?? []
+  return { status, kind, isAbove: role === 'above', path: path ?? '/' } as Entry
 }
 
 /** Of the places in PATH, only the first that has Java counts. If none has, Java is gone from the last. */
 function withOneProgram(entries: readonly Entry[]): readonly Entry[] {
   const programs = entries.filter(({ kind, isAbove }) => kind === 'program' && !isAbove)
   const program = programs.find(({ status }) => status !== 'missing') ?? programs.at(-1)
-  const leadsToProgram = ({ path }: Entry): boolean => `${program!.path}/`.startsWith(`${path}/`)
+  const leadsToProgram = ({ path }: Entry): boolean => `${program?.path}/`.startsWith(`${path}/`)
   return entries.filter((entry) => entry.kind !== 'program' || leadsToProgram(entry))
 }
 
