@@ -24,11 +24,12 @@ export const isSetupLimit = ({ code, severity }: Finding): boolean =>
 
 /** What the rules are about, by their names, in the order of the summary. Any other rule is about the quorum. */
 const SUBJECTS: readonly (readonly [subject: string, rules: RegExp])[] = [
-  ['restart', /^(next-start|file-differs|stale-store)$|-pending$/],
+  ['restart', /^next-start$/],
   ['reboot', /^(not-enabled|empty-dir|anonymous-volume)$/],
   ['disks', /^(disk-usage|purge)$/],
   ['heap', /^heap|^(tree-growth|watches|swapped)$/],
   ['backups', /^backup-/],
+  ['pending changes', /^(file-differs|stale-store)$|-pending$/],
   ['client ports', /^client-port$|^tls-/],
   ['certificates', /^certificate-/],
   ['logins', /^(login|auth)-/],
