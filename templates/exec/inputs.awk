@@ -13,6 +13,13 @@ function add(kind, path) {
 function name_of(path) { sub(/.*\//, "", path); return path }
 function directory_of(path) { sub(/\/[^\/]*$/, "", path); return path }
 
+# A launcher takes every jar of its own directories, but only certain ones of the directory that Debian's packages share.
+function add_jar(path) {
+  add("library", path)
+  JARS[name_of(path)] = 1
+  if (directory_of(path) != "/usr/share/java") add("library", directory_of(path))
+}
+
 # The launchers put paths of the form BIN/../lib on the class path. A directory on it has the logging configuration.
 function add_class_path(text,   count, i, entries, entry, bin) {
   count = split(text, entries, ":")
@@ -21,7 +28,7 @@ function add_class_path(text,   count, i, entries, entry, bin) {
     if (bin == "" && match(entry, /bin\/[.][.]\//)) bin = substr(entry, 1, RSTART + 2)
     if (entry ~ /\/[*]$/) add("optional", directory_of(entry))
     else if (entry ~ /[*]/) continue
-    else if (entry ~ /[.]jar$/) { add("library", entry); add("library", directory_of(entry)); JARS[name_of(entry)] = 1 }
+    else if (entry ~ /[.]jar$/) add_jar(entry)
     else if (entry != "") { add("optional", entry "/logback.xml"); add("optional", entry "/log4j.properties") }
   }
   count = bin == "" ? 0 : split("zkServer.sh zkEnv.sh zookeeper-server-start zookeeper-server-start.sh kafka-run-class kafka-run-class.sh", entries)

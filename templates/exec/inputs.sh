@@ -13,12 +13,12 @@ input_sources() {
   ls -l "$process/fd" | sed -n "s|^l.w.* -> /|written /|p; s|.* -> \(/.*[.]jar\)|open \1|p"
   case $bin in */bin/java*)
     home=${bin%/bin/java*}
-    find -L "$home/lib" "$home/conf" "$home/release" -maxdepth 3 ! -type l ! -name cacerts ! -name "*.jsa" -printf "java %p\n" ;;
+    find -L "$home/lib" "$home/conf" "$home/release" -maxdepth 3 ! -type l ! -name cacerts -printf "java %p\n" ;;
   esac
   sed -n "s|^[^/]* r-xp [^/]*\(/.*[.]so[.0-9]*\)\( (deleted)\)*\$|system \1|p" "$process/maps"
-  # The launchers call these programs, and the cache changes with every library that is installed.
+  # The launchers call these programs. With that variable, a program only prints its libraries.
   for program in bash ps grep sed awk nohup sleep dirname start-stop-daemon; do printf "system "; command -v $program || echo; done
-  echo "system /etc/ld.so.cache"
+  for program in ps grep sed awk; do LD_TRACE_LOADED_OBJECTS=1 $program </dev/null; done | sed -n "s|.* => \(/[^ ]*\)/\([^ ]*\) .*|system \1/\2\\${newline}system \1|p"
   printf "config %s\n" "$config" "$dynamic" "${data:+$data/myid}"
   sed "s/^/setting /" "$config"
   for service in $own; do
@@ -40,7 +40,11 @@ input_sources() {
   sed -nE "s/^([^#]*[ ;&])?([.]|source) +\"?(\/[^ ;\"]+).*/optional \3/p" /dev/null "$@"
 }
 
+# The paths of a server in a container lead to other files here.
+shares_root() { awk '$5 == "/" { root[FILENAME] = $3 $4 } END { exit root[ARGV[1]] != root[ARGV[2]] }' /proc/self/mountinfo "$process/mountinfo"; }
+
 describe_inputs() (
+  [ "$own_mounts" = "$its_mounts" ] || shares_root || exit 0
   inputs=$(input_sources | awk -v cwd="$cwd" "$inputs_awk")
   IFS=$newline; set -f; set --
   links=""
@@ -56,6 +60,8 @@ describe_inputs() (
   section input-times; stat -L -c "%Z %Y %W %f %n" "$@"
   section link-times; [ -z "$links" ] || stat -c "%Z %Y %W %f %n" $links
   unset IFS
+  containing_unit "$process"
+  [ -n "$own" ] || section lost-unit "$(missing_units "$containing")"
   for service in $own; do
     look_up "$service" User
     [ -z "$fact_value" ] || section account "$(id -u -- "$fact_value") $fact_value"

@@ -196,8 +196,8 @@ else
   section logs "$used_logs"
   section open; printf "%s\n" "$written"
   describe_launch
-  read -r own _ </proc/self/mountinfo; read -r its _ <"$process/mountinfo"
-  [ -z "$own" ] || [ "$own" != "$its" ] || section namespace shared
+  read -r own_mounts _ </proc/self/mountinfo; read -r its_mounts _ <"$process/mountinfo"
+  [ -z "$own_mounts" ] || [ "$own_mounts" != "$its_mounts" ] || section namespace shared
   set -- "$process"/fd/*
   [ ! -h "$1" ] || section descriptors $#
 fi

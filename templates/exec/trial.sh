@@ -9,12 +9,13 @@
 
 # trial UNIT NAME... Each NAME resolves in the view as it does outside.
 trial() {
-  local unit=$1 name holder=$$
+  local name holder=$$
+  UNIT=$1
   shift
   ADDRESSES=$(ip -o address show | awk '$2 != "lo" { sub(/\/.*/, "", $4); print $4 }')
   HOSTS=$(for name in "$(uname -n)" "$@"; do timeout 5 getent ahosts "$name" | awk -v name="$name" '/STREAM/ { print $1, name }'; done)
-  export ADDRESSES HOSTS
-  [[ ! $unit ]] || restrict_like "$unit"
+  export UNIT ADDRESSES HOSTS
+  [[ ! $UNIT ]] || restrict_like "$UNIT"
   # The time limit also ends a trial whose caller has died.
   timeout -s KILL 40 nsenter -t "$holder" -m unshare -m -n -p -i -u -f --kill-child bash -c "$(declare -f); run_in_view"
 }
@@ -127,7 +128,8 @@ run_commands() {
 }
 
 listening() { ss -Hltn | awk '{ printf "%s ", $4 }'; }
-has_java() { grep -qs "^[0-9]* (java) [^Z]" "$view"/proc/[0-9]*/stat; }has_lost_main_thread() {
+has_java() { grep -qs "^[0-9]* (java) [^Z]" "$view"/proc/[0-9]*/stat; }
+has_lost_main_thread() {
   grep -rqsE --include="*.out" --include="*.log" --include=output '^Exception in thread "main"|Thread\[(#[0-9]+,)?main,.* died' \
     "$scratch"/[0-9]* "$scratch/output"
 }
@@ -146,7 +148,8 @@ await_start() {
   while ((SECONDS < 30)); do
     sleep 0.1
     [[ $status ]] || read -r status <"$scratch/status"
-    [[ ${status:-0} == 0 ]] || { echo "failed with the exit code $status"; return; }
+    # Only systemd ends a server whose launcher has failed.
+    [[ ${status:-0} == 0 || ! $UNIT ]] || { echo "failed with the exit code $status"; return; }
     [[ ${plan[forks]} || ! $status ]] || { echo "failed by ending"; return; }
     if [[ $(listening) =~ ([^ ]*:${plan[port]})\  ]] && serves "${BASH_REMATCH[1]}"; then
       # A launcher that forks can still fail.

@@ -34,7 +34,7 @@ export function judgeStart(evidence: ProofEvidence, next: NextStart): Outcome {
   const isVouchedFor = trial?.result === 'started' ? isProvenByTrial : isModelled
   const unproven = changed.filter((input) => !isVouchedFor(input, evidence, next))
   if (unproven.length > 0) {
-    const why = `${changesText(unproven)}, and ${whyUntried(evidence)}`
+    const why = `${changesText(unproven)}, and ${whyUntried(evidence, unproven)}`
     return {
       answer: 'unknown',
       why,
@@ -75,17 +75,19 @@ function changesText(inputs: readonly ChangedInput[]): string {
   return `${paths.slice(0, SHOWN_INPUTS).join(', ')}${more} ${gone.length > 0 ? `${is} gone` : `${has} changed`}`
 }
 
-function whyUntried({ trial, needsReload }: ProofEvidence): string {
+function whyUntried({ trial, needsReload }: ProofEvidence, unproven: readonly ChangedInput[]): string {
   if (trial?.result === 'unknown') return trial.why
   if (trial === undefined) return 'no trial start can run there'
-  return needsReload ? 'a reboot would use other unit files than a restart: run "systemctl daemon-reload"' : LOADS_LATE
+  if (needsReload) return 'a reboot would use other unit files than a restart: run "systemctl daemon-reload"'
+  if (unproven.some(({ path }) => isUnitFile(path))) return 'systemd cannot restart it'
+  return 'a server may use the rewritten part only after its start'
 }
 
-const LOADS_LATE = 'a server may use the rewritten part only after its start'
+const isUnitFile = (path: string): boolean => path.includes('/systemd/')
 
 /** Packages replace their files. One that was written in place may be damaged where a start does not look. */
 function isProvenByTrial({ kind, change, path }: ChangedInput, { needsReload }: ProofEvidence): boolean {
-  if (needsReload && path.includes('/systemd/')) return false
+  if (isUnitFile(path) && (needsReload || change === 'gone')) return false
   return change !== 'rewritten' || (kind !== 'library' && kind !== 'java')
 }
 
@@ -133,7 +135,7 @@ function acceptsFlags(evidence: ProofEvidence, next: NextStart): boolean {
 
 /** A trial also fails for a fault that another check describes better, and that --accept knows by another name. */
 export function withoutRepeatedFaults(answers: readonly Answer[]): readonly Answer[] {
-  const isStartFault = (answer: Answer): boolean => answer.answer === 'no' && !answer.starts
+  const isStartFault = (answer: Answer): boolean => answer.answer === 'no' && !answer.starts && !answer.tolerated
   const isRepeated = ({ question, server }: Answer): boolean =>
     question === 'start' &&
     answers.some((other) => other.server === server && other.question !== 'start' && isStartFault(other))

@@ -111,7 +111,9 @@ function dataDirectoriesOf({ survey, config }: NextStart): readonly string[] {
   return [...new Set([...surveyed, ...configured.filter((path) => path.startsWith('/'))])]
 }
 
-const isStandalone = ({ ensemble }: Member): boolean => ensemble.servers.size < 2
+function isStandalone({ ensemble: { servers }, settings }: Member): boolean {
+  return servers.size === 0 || (servers.size === 1 && settings.get('standaloneEnabled')?.value !== 'false')
+}
 
 /** A member of an ensemble opens its election port last. */
 function lastPortOf(config: Member): number {

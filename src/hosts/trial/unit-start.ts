@@ -60,7 +60,7 @@ export function unitStart(
       (values(`${kind}Directory`)[0]?.match(/\S+/g) ?? []).map((directory) => `${root}/${directory}`),
     ),
     hasPrivateTmp: isOn('PrivateTmp'),
-    missing: output.lines('missing'),
+    missing: values('LoadState')[0] === 'loaded' ? output.lines('missing') : ['a valid unit file'],
     // systemd does not notice the first drop-in of a unit.
     needsReload: isOn('NeedDaemonReload') || output.lines('drop-ins').some((file) => !files.includes(file)),
     doubt: tried.length < preparations.length || hasGrants ? `a part of ${name} needs root` : undefined,

@@ -98,8 +98,14 @@ async function pendingByMember(
 ): Promise<readonly StatusRow['pending'][]> {
   const rules = RULES.filter(({ code }) => code === 'health.restart-pending')
   const responding = { ...overview, members: overview.members.filter(({ answer }) => answer !== null) }
-  const local = target.source.kind === 'host' ? true : undefined
-  const { details } = await collectDetails(responding, target, { rules, local, signal })
+  // A host that hangs must not hold back the status.
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(target.timeoutMs)])
+  const { details } = await collectDetails(responding, target, { rules, local: undefined, signal: limited }).catch(
+    (error) => {
+      if (signal.aborted || !limited.aborted) throw error
+      return { details: NO_DETAILS }
+    },
+  )
   const view = healthView(overview, expectationsOf(target), null, details)
   return overview.members.map((member) => (details.local.has(memberKey(member)) ? pendingOf(member, view) : undefined))
 }
