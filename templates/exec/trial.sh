@@ -172,7 +172,8 @@ run_in_view() {
   uid=${plan[account]%% *}
   echo 1000 >/proc/self/oom_score_adj
   ip link set lo up && for address in $ADDRESSES; do ip address add "$address" dev lo; done
-  mount -t tmpfs -o size=96m,mode=700 zkops "$scratch" && mkdir "$view" || conclude unknown "its host allows no mounts"
+  mount -t tmpfs -o size=96m,mode=700 zkops "$scratch" || conclude unknown "its host allows no mounts"
+  mkdir "$view"
   { mount_view && prepare_view; } &>"$scratch/errors" || conclude unknown "no view of its host can be built: $(head -n 1 "$scratch/errors")"
   # An overlay would copy the whole of a log that is appended to.
   as_server sh -c 'for file do [ ! -f "$file" ] || true >"$file"; done' - "${emptied[@]}" >/dev/null 2>&1

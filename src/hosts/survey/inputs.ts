@@ -82,7 +82,7 @@ export function inputsOf(
   process: ServerProcess,
   files: Survey['files'],
 ): StartInputs | undefined {
-  const { startedAtMs } = process
+  const startedAtMs = process.javaStartedAtMs ?? process.startedAtMs
   const entries = withOneProgram(reader.lines('inputs').map(entryOf))
   if (entries.length === 0 || startedAtMs === undefined) return undefined
   const seen: Seen = {

@@ -15,7 +15,7 @@ const STEPS_THAT_CLOSE_GAPS: readonly (readonly [step: string, ...gaps: SetupGap
   ['set config in zkops.yaml', 'noConfig'],
   ['pass the recovery directory', 'noRecovery'],
   ['add mntr and conf to 4lw.commands.whitelist', 'noLeader', 'noMembership', 'noListInUse', 'noUptime'],
-  [GET_ROOT, 'noUser', 'noProcess', 'noEnvironment'],
+  [GET_ROOT, 'noUser', 'noProcess', 'noEnvironment', 'hiddenInputs'],
   ['enable the AdminServer', 'noAdmin', 'noVotes'],
   ['install bash or nc on the members', 'noProbe'],
 ]

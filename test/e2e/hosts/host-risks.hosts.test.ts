@@ -83,15 +83,15 @@ describeInFull('other installations', () => {
     }
 
     await host.must('ln -s /data /storage; sleep 3')
-    await harden('-/storage')
+    await harden('-/storage /tmp')
     expect(await check()).toContain('OK')
-    await harden('/data/other')
-    expect(await check()).toContain('makes /data/zookeeper read-only')
+    await harden('-/data/other')
+    expect(await check()).toMatch(/would not start: .*Read-only file system/)
     await harden('/data\n[Unit]\nRequires=consul.service')
     expect(await check()).toContain('it requires consul.service')
     await harden('/data')
     await host.must('chown root: /opt/zookeeper/bin; chmod 750 /opt/zookeeper/bin')
-    expect(await check()).toContain('zk cannot run /opt/zookeeper/bin/zkServer.sh')
+    expect(await check()).toMatch(/would not start: .*zkServer.sh: Permission denied/)
     expect((await host.run('systemctl restart zk')).exitCode).not.toBe(0)
   })
 
