@@ -38,6 +38,7 @@ export interface Leak {
   readonly keys: readonly string[]
   readonly path: string
   readonly obstacle: string
+  readonly isUmaskUnknown?: boolean
 }
 
 export interface Exposure {
@@ -91,8 +92,8 @@ function rewriteExposure(change: SecretChange, paths: ConfigPaths, isPublic: boo
     const closed = { ...directory, mode: directory.mode & ~OTHERS }
     return { closures: [{ kind: 'directory', open: directory, closed }] }
   }
-  const isCertain = rewrite === 'now' && umask !== undefined
-  return isCertain ? { closures: [], leak: { keys, path: directory.path, obstacle } } : SAFE
+  // Any client may start a later rewrite, and an unknown umask may be the usual one.
+  return { closures: [], leak: { keys, path: directory.path, obstacle, isUmaskUnknown: umask === undefined } }
 }
 
 /** A directory of root, such as /etc or /usr/local/etc, is the server's own only if its name says so. */

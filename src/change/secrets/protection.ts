@@ -51,7 +51,8 @@ export const reopeningText = (protection: Protection): string => `opens ${pathLi
 /** Undefined if the secrets stay private. */
 export function leakText({ id, leak }: PlannedProtection): string | undefined {
   if (leak === undefined) return undefined
-  return `all users of the host of server ${id} could read ${leak.keys.join(' and ')}, and zkops cannot close ${leak.path} to them: ${leak.obstacle}`
+  const condition = leak.isUmaskUnknown ? " unless the server's umask, which is unknown, keeps them out" : ''
+  return `all users of the host of server ${id} could read ${leak.keys.join(' and ')}${condition}, and zkops cannot close ${leak.path} to them: ${leak.obstacle}`
 }
 
 export function leakRefusal(protections: readonly PlannedProtection[], accept: readonly string[]): Refusal | null {

@@ -92,7 +92,8 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     code: 'config.admin-secrets',
     level: 'HIGH',
     summary: 'The AdminServer shows a secret to every user of the host.',
-    cause: 'Its command system_properties needs no login, and prints the settings of zoo.cfg and the JVM flags.',
+    cause:
+      'Its command system_properties needs no login, and prints the settings of zoo.cfg and the JVM flags. A digest is harmless if its password is long and random, which the files do not show.',
     evidence: 'The keys; never the values.',
     remedy:
       'Set admin.enableServer=false; checks then need mntr and conf in 4lw.commands.whitelist. Or set admin.forceHttps=true and admin.needClientAuth=true.',

@@ -37,8 +37,8 @@ export async function checkedChange(
   const ids = [...new Set(steps.map(({ id }) => id))]
   const membersToRestart = members.filter(({ id }) => ids.includes(id))
   const settingFindings = await pendingSettings(membersToRestart, surveys, roll)
-  const { pathChanges, ...secrets } = await judgeSecrets(executors.refused ? [] : membersToRestart, surveys, roll)
-  const plan = rollPlan(steps, settingFindings, { ...roll, pathChanges })
+  const { pathChanges, undo, ...secrets } = await judgeSecrets(executors.refused ? [] : membersToRestart, surveys, roll)
+  const plan = rollPlan(steps, settingFindings, { ...roll, kind: { ...kind, undo }, pathChanges })
 
   const unfinished = await unfinishedJournals(ensembleName(found.target))
   const findings = [

@@ -101,7 +101,8 @@ export const ROLL_FINDINGS = {
   },
   'roll.secret-readable': {
     summary: 'The roll makes a secret readable by all users of a host.',
-    cause: '--accept secret-readable was passed, and the secret is in a JVM flag or in a file that zkops cannot close.',
+    cause:
+      '--accept secret-readable was passed, and the secret is in a JVM flag, in a file that zkops cannot close, or shown by the AdminServer.',
     evidence: 'The member and the settings.',
     remedy: 'See: zkops explain refused.secret-readable',
     source: 'zkops help roll',

@@ -6,7 +6,7 @@
 import { journalsOf } from '../../change/ensemble/find.ts'
 import { filterByKind } from '../../change/ensemble/journal.ts'
 import type { RollMember } from '../../change/restart/view.ts'
-import { newSecretKeys, type SecretChange, secretsIn } from '../../change/secrets/exposure.ts'
+import { newSecretKeys, SECRET_READABLE, type SecretChange, secretsIn } from '../../change/secrets/exposure.ts'
 import {
   isStillClosed,
   leakRefusal,
@@ -22,6 +22,7 @@ import { ensembleName } from '../../ensemble/identity.ts'
 import type { Judgement } from '../../ensemble/judge-route.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { bytesOf } from '../../hosts/survey/next-start.ts'
+import { type DraftedMember, judgeAdminServers } from './admin-secrets.ts'
 import { enablesReconfig } from './config/refusals.ts'
 import { changedKeys, type MemberDraft } from './drafts/draft.ts'
 import { readSavedDrafts } from './drafts/kept-files.ts'
@@ -34,6 +35,8 @@ import type { PathChanges, RollJournal, Unplanned } from './work.ts'
 
 interface SecretJudgement extends Judgement {
   readonly pathChanges: PathChanges
+  /** The undo of the roll, which accepts a secret that it publishes again. */
+  readonly undo: string | undefined
 }
 
 /** `members` are those that the roll restarts. Throws the failures of `exec`. */
@@ -44,12 +47,15 @@ export async function judgeSecrets(
 ): Promise<SecretJudgement> {
   // A refused kind may have drafted nothing that can be inspected.
   const dueMembers = roll.kind.refused == null ? members : []
-  const results = await Promise.all(dueMembers.map((member) => judgeMember(member, surveys.get(member.id), roll)))
+  const drafted = await draftedMembers(dueMembers, surveys, roll)
+  const admin = await judgeAdminServers(drafted, roll)
+  const results = await Promise.all(drafted.map((member) => judgeMember(member, roll)))
   const planned = results.flatMap(({ closing }) => closing ?? [])
   const leaks = planned.flatMap((protection) => leakText(protection) ?? [])
   return {
-    refused: leakRefusal(planned, roll.accept),
-    findings: leaks.map((message) => rollFinding('roll.secret-readable', 'warning', message)),
+    refused: leakRefusal(planned, roll.accept) ?? admin.refused,
+    findings: [...leaks.map((message) => rollFinding('roll.secret-readable', 'warning', message)), ...admin.findings],
+    undo: admin.undoPublishes ? acceptingUndo(roll) : roll.kind.undo,
     pathChanges: {
       closing: planned.filter(({ closures }) => closures.length > 0),
       reopening: results.flatMap(({ reopening }) => reopening ?? []),
@@ -57,14 +63,30 @@ export async function judgeSecrets(
   }
 }
 
+function acceptingUndo({ kind: { undo, isUndoManual }, accept }: Unplanned): string | undefined {
+  const needsFlag = undo !== undefined && isUndoManual !== true && !accept.includes(SECRET_READABLE)
+  return needsFlag ? `${undo} --accept ${SECRET_READABLE}` : undo
+}
+
+async function draftedMembers(
+  members: readonly RollMember[],
+  surveys: Surveys,
+  roll: Unplanned,
+): Promise<readonly DraftedMember[]> {
+  const drafted = members.map(async (member) => {
+    const survey = surveys.get(member.id)
+    const draft = await overallDraft(member, survey, roll)
+    return draft === undefined ? [] : [{ member, survey, draft }]
+  })
+  return (await Promise.all(drafted)).flat()
+}
+
 interface MemberPaths {
   readonly closing?: PlannedProtection
   readonly reopening?: Protection
 }
 
-async function judgeMember(member: RollMember, survey: Survey | undefined, roll: Unplanned): Promise<MemberPaths> {
-  const draft = await overallDraft(member, survey, roll)
-  if (draft === undefined) return {}
+async function judgeMember({ member, survey, draft }: DraftedMember, roll: Unplanned): Promise<MemberPaths> {
   const reopening = await findUndoneProtection(member, draft, roll)
   if (reopening !== undefined) return { reopening }
 

@@ -9,6 +9,7 @@ import type { Release } from '../../config/release.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
+import type { WantedFlags } from '../../hosts/launcher/flags.ts'
 import type { Applied, Check, Plan, PlanBase, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, NonNegative } from '../../support/json-types.ts'
@@ -70,7 +71,9 @@ export interface RollKind<K extends KindName = KindName> {
   readonly data?: KindData[K]
   readonly refused?: Refusal | null
   readonly findings?: readonly Finding[]
-  readonly undo?: string
+  /** The digest login that the roll sets up, as `user:password`. */
+  readonly credentials?: string | null
+  readonly undo?: string | undefined
   /** `undo` describes what to do, and cannot be run as a command. */
   readonly isUndoManual?: boolean
   /** Called once, after confirmation and before the journal is created. */
@@ -100,6 +103,8 @@ export interface RollPhase {
   readonly newFiles?: (member: RollMember) => Readonly<Record<string, string | null>>
   /** The names of the JVM flags that this phase changes on the member, such as `-Djute.maxbuffer`. */
   readonly changedFlags?: (member: RollMember) => readonly string[]
+  /** The values that those flags get. */
+  readonly newFlags?: (member: RollMember) => WantedFlags | undefined
   readonly actions?: (member: RollMember) => readonly MemberAction[]
   /** Whether the member needs no restart. It is evaluated for the plan. */
   readonly isDone?: (member: RollMember) => boolean

@@ -161,9 +161,9 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.secret-readable': {
     summary: 'The change would let all users of a host read a secret.',
     cause:
-      'JVM flags are visible in the process list. A new zoo.cfg keeps the mode of the old one, and a server with reconfigEnabled rewrites it with its own umask. zkops closes the file or its directory first, unless the server or another program might lose access.',
+      'JVM flags are visible in the process list, and the AdminServer shows them and zoo.cfg without a login. A new zoo.cfg keeps the mode of the old one, and a server with reconfigEnabled rewrites it with its own umask. zkops closes the file or its directory first, unless the server or another program might lose access.',
     remedy:
-      'Put the secret into zoo.cfg, and let only the server read that file. With reconfigEnabled, give it a directory of its own, or run the server with UMask=0027. From 3.8 on, passwordPath can name a private file with the password of a store. Otherwise pass --accept secret-readable.',
+      'Put the secret into zoo.cfg, let only the server read that file, and disable the AdminServer. With reconfigEnabled, give it a directory of its own, or run the server with UMask=0027. From 3.8 on, passwordPath can name a private file with the password of a store. Otherwise pass --accept secret-readable.',
   },
   'refused.other-volume': {
     summary: 'A new container would start without the data of the old one.',

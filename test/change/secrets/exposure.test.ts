@@ -54,6 +54,8 @@ test.each([
   [{ ...REWRITTEN, directory: { mode: 0o1777 } }, 'all users can write'],
   [{ ...REWRITTEN, paths: { directoryUsers: [{ uid: 950, groups: [950] }] } }, 'uid 950 uses it'],
   [{ ...REWRITTEN, paths: { callerUid: 1000 } }, 'belongs to uid 900'],
+  [{ ...REWRITTEN, change: { ...REWRITE, umask: undefined }, paths: { callerUid: 1000 } }, 'umask, which is unknown'],
+  [{ change: { rewrite: 'later' }, directory: { mode: 0o1777 } }, 'all users can write'],
 ])('a path that cannot be closed refuses the change, unless that is accepted: %#', (spec, obstacle) => {
   const protections = [{ id: 1, config: '/etc/zookeeper/zoo.cfg', configMode: 0o644, ...exposure(spec) }]
   const why = expect.stringContaining(obstacle)

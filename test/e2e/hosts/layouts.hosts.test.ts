@@ -87,7 +87,7 @@ async function enableAndAdd(scene: Scene): Promise<void> {
   const directory = posix.dirname(config)
   const login = '--auth-user super --password-file super.password'
   const enable = `zkops reconfig enable --settle 1s --execute ${login}`
-  await type('umask 077; echo secret >super.password')
+  await type('umask 077; head -c 24 /dev/urandom | base64 >super.password')
   if ((await ensemble.host(1).run(`runuser -u ${user} -- test -w ${directory}`)).exitCode !== 0) {
     expect(await type(enable, 5)).toContain('refused.config-read-only')
     await ensemble.onHosts(ensemble.ids, `chown -R ${user} ${directory}/`)

@@ -39,7 +39,7 @@ describeOnHosts('the preflight', () => {
 
   test.runIf(FULL)('a new zoo.cfg is refused until the server can open the files that it names', async () => {
     const netty = 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory'
-    const args = `roll config --set secureClientPort=2281 --set ${netty} --set ssl.keyStore.location=/etc/own.p12 --set ssl.keyStore.password=secret --dry-run`
+    const args = `roll config --set secureClientPort=2281 --set ${netty} --set ssl.keyStore.location=/etc/own.p12 --set ssl.keyStore.password=secret --set admin.enableServer=false --dry-run`
     const onAll = (line: string) => Promise.all(ensemble.ids.map((id) => ensemble.host(id).must(line)))
     expect(await run(args, 5)).toContain('/etc/own.p12 does not exist on server')
     await onAll('install -m 600 /dev/null /etc/own.p12')

@@ -1,6 +1,7 @@
 /* No change lets another user read a secret in zoo.cfg, although real servers rewrite that file with their umask. */
 import { expect, test } from 'vitest'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
+import { leakingChannels } from '../../helpers/hosts/other-user.ts'
 import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
 
 const OPTIONS = { timeout: 900_000 }
@@ -40,6 +41,30 @@ describeOnHosts('a secret in a private zoo.cfg', () => {
 })
 
 describeInFull('a secret in zoo.cfg', () => {
+  test('is not shown by the AdminServer, which a generated password keeps', OPTIONS, async () => {
+    await using ensemble = await deployLayout('forking', { members: 1 })
+    const { run } = probesOf(ensemble)
+    const host = ensemble.host(1)
+    const refusalOf = async (args: string) => {
+      const { refused } = JSON.parse((await ensemble.zkops(`${args} ${SINGLE} --json`)).stdout)
+      expect(refused).toMatchObject({ code: 'refused.secret-readable', why: expect.stringContaining('AdminServer') })
+      return refused.why
+    }
+    await ensemble.operator.must('umask 077; echo guessable >weak.password', { user: 'admin' })
+    await refusalOf('reconfig enable --auth-user super --password-file weak.password')
+    await run(`reconfig enable ${SINGLE}`)
+    expect(await leakingChannels(host, ['superDigest'])).toContain('AdminServer')
+
+    const addPassword = 'roll config --set ssl.keyStore.password=hunter2'
+    const [, remedy] = /first run "(.*?)"/.exec(await refusalOf(addPassword))!
+    await run(`${remedy} --settle 100ms --execute`)
+    await run(`${addPassword} ${SINGLE}`)
+    expect(await leakingChannels(host, ['hunter2'])).not.toContain('AdminServer')
+    const { findings } = JSON.parse((await ensemble.zkops('health check --json')).stdout)
+    expect(findings.filter(({ code, severity }) => code === 'health.blind' && severity !== 'info')).toEqual([])
+    await refusalOf('roll config --set admin.enableServer=true')
+  })
+
   test('stays private on the members and the joiner of a membership change', OPTIONS, async () => {
     await using ensemble = await deployLayout('forking', { members: 2, reconfig: true, properties: PASSWORD })
     const { run, leaked } = probesOf(ensemble)
@@ -54,7 +79,9 @@ describeInFull('a secret in zoo.cfg', () => {
     await using ensemble = await deployLayout(name, { members: 1 })
     const { run, leaked, modes } = probesOf(ensemble)
     const original = await modes()
-    const { undo } = await run(`roll config --set ssl.keyStore.password=hunter2 ${SINGLE}`)
+    const { undo } = await run(
+      `roll config --set ssl.keyStore.password=hunter2 --set admin.enableServer=false ${SINGLE}`,
+    )
     expect(await leaked(1)).toBe('')
     await run(`${undo} --execute`)
     expect(await modes()).toBe(original)

@@ -11,7 +11,7 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
 import { findTarget } from '../../helpers/cli/target.ts'
 import { lostWrites, startWriter } from '../../helpers/clients/writer.ts'
-import { execute, passed } from '../../helpers/commands/deployment-change.ts'
+import { execute, PASSWORD, passed } from '../../helpers/commands/deployment-change.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { type Deployment, type DeploymentOptions, startDeployment } from '../../helpers/servers/deployment.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
@@ -180,7 +180,7 @@ full('reconfig enable is compared too, and the only voter moves only by the prin
   const { refused } = await execute(deployment, move, 5)
   expect(refused.code).toBe('refused.no-successor')
   const [check, entry] = [...refused.why.matchAll(/"(.*?)"/g)].map((match) => match[1])
-  expect([0, 1]).toContain((await deployment.shell(`ZKOPS_PASSWORD=secret ${check}`)).exitCode)
+  expect([0, 1]).toContain((await deployment.shell(`ZKOPS_PASSWORD=${PASSWORD} ${check}`)).exitCode)
   await deployment.stop(1)
   writeFileSync(/^dynamicConfigFile=(.*)/m.exec(readFileSync(config, 'utf8'))![1]!, `${entry}\n`)
   await deployment.start(1)

@@ -39,7 +39,7 @@ export interface EnsembleOptions {
 
 export type HostEnsemble = Awaited<ReturnType<typeof deployEnsemble>>
 
-const PASSWORD = 'test-password'
+const PASSWORD = 'long-enough-to-hide-in-a-digest'
 const UNIT = `[Service]
 User=zookeeper
 Environment=ZOOCFGDIR=/etc/zookeeper

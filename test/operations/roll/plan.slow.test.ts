@@ -166,7 +166,7 @@ test.each([
     }
     const { plan, refused } = await planOf(
       members,
-      configKind(configRequest({ path: undefined, set: [setting] }), () => {}),
+      configKind(configRequest({ path: undefined, set: [setting, 'admin.enableServer=false'] }), () => {}),
     )
     // Whether the user of a mock can be guessed depends on the user who runs the test.
     const isProtected = refused?.code === 'refused.secret-readable' || plan.steps[0].detail.includes('to other users')

@@ -81,6 +81,21 @@ test("a profile's heap that no file can carry refuses the roll", async () => {
   expect([accepted.refused, accepted.findings]).toMatchObject([null, [{ code: 'roll.heap-not-applied' }]])
 })
 
+test('a secret that the AdminServer would show is refused, and so the undo of a remedy accepts it', async () => {
+  await using hosts = await fakeHosts()
+  appendFileSync(hosts.path(1), '4lw.commands.whitelist=ruok, mntr\n')
+  const password = 'ssl.keyStore.password=hunter2'
+  const { refused } = await hosts.plan(setting(password), {}, ONE)
+  const remedy = /ssl.keyStore.passwordPath.*--set admin.enableServer=false --set \S*whitelist=ruok,mntr,srvr,conf/
+  expect(refused).toMatchObject({ code: 'refused.secret-readable', why: expect.stringMatching(remedy) })
+  const accepted = await hosts.plan(setting(password), {}, { ...ONE, accept: ['secret-readable'] })
+  expect(accepted.findings).toContainEqual(expect.objectContaining({ code: 'roll.secret-readable' }))
+
+  appendFileSync(hosts.path(1), `${password}\n`)
+  const { plan } = await hosts.plan(setting('admin.enableServer=false'), {}, ONE)
+  expect(plan.undo).toMatch(/ --accept secret-readable$/)
+})
+
 const [MEMBER] = rollView({ states: 'LFF' }).members
 const envWith = (command, accept = []) => ({
   accept,
@@ -142,6 +157,7 @@ describe('a new secret in a zoo.cfg that all users can read', { tags: ['slow'] }
     const hosts = await fakeHosts()
     for (const directory of [hosts.dir, hosts.path(1, '.')]) chmodSync(directory, 0o755)
     chmodSync(hosts.path(1), 0o644)
+    for (const id of [1, 2, 3]) appendFileSync(hosts.path(id), 'admin.enableServer=false\n')
     const mode = () => (statSync(hosts.path(1)).mode & 0o777).toString(8)
     const modesAtStart = []
     const run = () => {

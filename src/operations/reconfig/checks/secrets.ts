@@ -18,7 +18,7 @@ import {
 import { modeGrants, READ } from '../../../datadir/access/permissions.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { type MemberHost, memberHost } from '../../../hosts/member-host.ts'
-import type { Survey } from '../../../hosts/survey/model.ts'
+import type { RemoteFile, Survey } from '../../../hosts/survey/model.ts'
 import { bytesOf, isOpenToOthers } from '../../../hosts/survey/next-start.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import type { Executor } from '../../../net/remote/command.ts'
@@ -107,14 +107,19 @@ async function guardedServers(
     const executor = executorFor(member, lines.get(idOf(member)!), target)
     const survey = await surveyOf(member, executor, signal)
     const file = survey?.files.config
-    const bytes = bytesOf(file)
-    if (executor === undefined || survey === undefined || file === undefined || bytes === undefined) return undefined
-    const keys = [...secretsIn(bytes).keys()]
+    if (executor === undefined || survey === undefined || file === undefined) return undefined
+    const keys = secretKeysOf(file)
     if (keys.length === 0 || hidesNewFiles(survey.process?.umask) || isPublic(file.path, survey)) return undefined
     return { executor, survey, config: file.path, keys }
   }
   const servers = await Promise.all([...members, ...joiners.map(({ member }) => member)].map(guarded))
   return servers.filter((server) => server !== undefined)
+}
+
+/** A file that `exec` may not read is private, and nothing shows that it has no secret. */
+function secretKeysOf(file: RemoteFile): readonly string[] {
+  if (file.status === 'denied') return [`the private file ${file.path}`]
+  return [...secretsIn(bytesOf(file) ?? new Uint8Array()).keys()]
 }
 
 function isPublic(file: string, survey: Survey): boolean {

@@ -49,6 +49,7 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const undoCommand = undoOf(restarts, env.members.length, env.flags)
   return {
     ...asEnableKind(configRoll, data, env, options.sessions),
+    credentials: options.sessions.credentials,
     refused: myid.refused ?? withLoginAdvice(configRoll.refused ?? null, options),
     findings: [...warnings, ...(configRoll.findings ?? [])],
     undo: downtime ? manualUndo : (undoCommand ?? `${NOTHING_TO_UNDO}: no file changes`),

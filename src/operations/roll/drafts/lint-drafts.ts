@@ -43,6 +43,8 @@ interface LintComparison {
 }
 
 const REJECTED = 'config.rejected'
+/** The roll judges this itself, because it knows the password of a digest. */
+const ADMIN_SECRETS = 'config.admin-secrets'
 export const UNKNOWN_KEY = 'config.unknown-key'
 
 /**
@@ -60,7 +62,7 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
   const { oldFindings, newFindings, firstRejection } = await lintOldAndNew(files, env)
 
   const editedKeys = new Set(drafts.flatMap(changedKeys))
-  const addedFindings = findingsNotIn(newFindings, oldFindings, editedKeys)
+  const addedFindings = findingsNotIn(newFindings, oldFindings, editedKeys).filter(({ code }) => code !== ADMIN_SECRETS)
   const fixedFindings = findingsNotIn(oldFindings, newFindings, editedKeys)
   const removesUnknownKey = fixedFindings.some(({ code }) => code === UNKNOWN_KEY)
   const releaseWarnings = unknownReleaseWarnings(files)

@@ -32,6 +32,7 @@ export function withFlags(
     isDone: (member) => keepsConfig(member) && draftOf(member) === undefined,
     newFiles: (member) => draftOf(member)?.after.files ?? {},
     changedFlags: (member) => Object.keys(draftOf(member)?.after.flags ?? {}),
+    newFlags: (member) => draftOf(member)?.after.flags,
     async before(member) {
       const draft = draftOf(member)
       if (draft !== undefined) {
