@@ -34,7 +34,8 @@ export default class RollTls extends OnlineChangeCommand {
       ...STORES,
     }),
     'store-password-file': Flags.string({
-      summary: "Local file with the password of both stores. The password is written to each member's zoo.cfg.",
+      summary:
+        'Local file with the password of both stores. Each member gets it in a private file, or else in zoo.cfg.',
       ...STORES,
     }),
     'trust-store-password-file': Flags.string({

@@ -107,7 +107,7 @@ async function overallDraft(
   const { id } = member
   const surveyed = survey?.files.config
   const present = bytesOf(surveyed)
-  const after = roll.kind.phases.flatMap(({ newConfig }) => newConfig?.(member) ?? []).at(-1)
+  const after = roll.kind.phases.flatMap((phase) => (phase.writtenConfig ?? phase.newConfig)?.(member) ?? []).at(-1)
   if (after === undefined) {
     // No script runs in a stopped container, although its files can be surveyed.
     const isStoppedContainer = member.answer === null && entersContainer(executorOf(member, roll)?.exec ?? null)

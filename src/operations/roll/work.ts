@@ -99,6 +99,8 @@ export interface RollPhase {
   readonly revert?: (member: RollMember, work: RollWork) => Reversal | undefined
   /** The zoo.cfg that this phase installs on the member, if any. */
   readonly newConfig?: (member: RollMember) => Uint8Array | undefined
+  /** That file as it is written, if `newConfig` only works in the same way. */
+  readonly writtenConfig?: (member: RollMember) => Uint8Array | undefined
   /** The other files that this phase installs on the member, by path. Null removes one. */
   readonly newFiles?: (member: RollMember) => Readonly<Record<string, string | null>>
   /** The names of the JVM flags that this phase changes on the member, such as `-Djute.maxbuffer`. */

@@ -12,10 +12,11 @@ import { lintDrafts } from '../drafts/lint-drafts.ts'
 import { checkReplaceable } from '../drafts/replaceable.ts'
 import type { RollEnv } from '../work.ts'
 import type { Migration, Phase, TlsOptions } from './migration.ts'
+import { withoutPasswordFiles } from './passwords.ts'
 import { judgeStores } from './stores.ts'
 
 export async function judgeMigration(
-  { configsById, phases }: Migration,
+  { configsById, passwords, phases }: Migration,
   options: TlsOptions,
   env: RollEnv,
 ): Promise<Judgement> {
@@ -25,7 +26,11 @@ export async function judgeMigration(
     lastDrafts(phases).map((draft) => ({ ...draft, before: configsById.get(draft.id)! })),
     env,
   )
-  const storeJudgement = options.off || phases.length === 0 ? null : await judgeStores(lastDrafts(phases), env)
+  const checkableDrafts = lastDrafts(phases).map((draft) => ({
+    ...draft,
+    after: withoutPasswordFiles(draft.after, passwords.get(draft.id)!),
+  }))
+  const storeJudgement = options.off || phases.length === 0 ? null : await judgeStores(checkableDrafts, env)
   const lintJudgement = await lintPhases(phases, env)
   return {
     refused:

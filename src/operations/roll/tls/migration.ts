@@ -6,24 +6,20 @@
 import type { RollMember } from '../../../change/restart/view.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'
-import { passwordIn } from '../../../ensemble/inventory/password.ts'
 import type { MemberDraft } from '../drafts/draft.ts'
 import { savedFilesDirectory } from '../drafts/kept-files.ts'
 import { configOf, readConfig } from '../drafts/member-config.ts'
 import type { RollEnv } from '../work.ts'
+import { type PasswordOptions, type Passwords, passwordSettings, planPasswords } from './passwords.ts'
 import { probePorts, SILENCE_MS } from './probes.ts'
-import { acceptsTls, currentStage, isBefore, SETTINGS, type Stage, stagesFrom } from './stages.ts'
+import { acceptsTls, currentStage, isBefore, SETTINGS, type Stage, stagesFrom, targetStage } from './stages.ts'
 
-export interface TlsOptions {
+export interface TlsOptions extends PasswordOptions {
   /** Disable TLS. */
   readonly off: boolean
   /** Paths on the members, in which {id} and {host} are substituted. Undefined keeps the paths in their files. */
   readonly keyStore: string | undefined
   readonly trustStore: string | undefined
-  /** A local file. The password is written only to the members' configuration files. */
-  readonly storePasswordFile: string | undefined
-  /** Takes the place of `storePasswordFile` for the trust store. */
-  readonly trustStorePasswordFile?: string | undefined
 }
 
 export interface Phase {
@@ -37,6 +33,8 @@ export interface Migration {
   /** Each member's present zoo.cfg. */
   readonly configsById: ReadonlyMap<number, Uint8Array>
   readonly startStages: ReadonlyMap<number, Stage>
+  /** Those of the members that get a new zoo.cfg. */
+  readonly passwords: Passwords
   readonly phases: readonly Phase[]
 }
 
@@ -51,15 +49,16 @@ export async function draftMigration(options: TlsOptions, env: RollEnv): Promise
     ports.map((port) => [port.member.id, currentStage(port, configsById.get(port.member.id)!, options.off)]),
   )
   const stages = stagesFrom([...startStages.values()], options.off)
-  const phases = await draftPhases(stages, startStages, configsById, options, env)
-  return { configsById, startStages, phases }
+  const dueMembers = members.filter(({ id }) => startStages.get(id) !== targetStage(options))
+  const passwords = await planPasswords(options, configsById, { ...env, members: dueMembers })
+  const start = { configsById, startStages, passwords }
+  return { ...start, phases: await draftPhases(stages, start, options, env) }
 }
 
 /** Drafts the files of each stage. A member's draft starts from the result of its previous one. */
 async function draftPhases(
   stages: readonly Stage[],
-  startStages: ReadonlyMap<number, Stage>,
-  configsById: ReadonlyMap<number, Uint8Array>,
+  { configsById, startStages, passwords }: Omit<Migration, 'phases'>,
   options: TlsOptions,
   env: RollEnv,
 ): Promise<readonly Phase[]> {
@@ -70,7 +69,11 @@ async function draftPhases(
     const dueMembers = env.members.filter(({ id }) => isBefore(startStages.get(id)!, to, options.off))
     const drafts = dueMembers.map((member): MemberDraft => {
       const before = latestContents.get(member.id)!
-      const changes = new Map([...storeSettings(member, options), ...Object.entries(SETTINGS[to])])
+      const changes = new Map([
+        ...storeSettings(member, options),
+        ...passwordSettings(passwords.get(member.id)!),
+        ...Object.entries(SETTINGS[to]),
+      ])
       const after = rewriteProperties(parseProperties(before), changes)
       latestContents.set(member.id, after)
       return { id: member.id, file: paths.get(member)!, before, after }
@@ -79,17 +82,9 @@ async function draftPhases(
   })
 }
 
-function storeSettings({ id, address }: RollMember, options: TlsOptions) {
-  const { keyStore, trustStore, storePasswordFile, trustStorePasswordFile = storePasswordFile } = options
-  const expandPath = (file: string) => file.replaceAll('{id}', String(id)).replaceAll('{host}', address.host)
-  const stores = [
-    ['keyStore', keyStore, storePasswordFile],
-    ['trustStore', trustStore, trustStorePasswordFile],
-  ] as const
-  const settings = new Map<string, string>()
-  for (const [store, file, passwordFile] of stores) {
-    if (file !== undefined) settings.set(`ssl.quorum.${store}.location`, expandPath(file))
-    if (passwordFile !== undefined) settings.set(`ssl.quorum.${store}.password`, passwordIn(passwordFile))
-  }
-  return settings
+function storeSettings({ id, address }: RollMember, { keyStore, trustStore }: TlsOptions): [string, string][] {
+  const expandPath = (file: string): string => file.replaceAll('{id}', String(id)).replaceAll('{host}', address.host)
+  return Object.entries({ keyStore, trustStore }).flatMap(([store, file]) =>
+    file === undefined ? [] : [[`ssl.quorum.${store}.location`, expandPath(file)]],
+  )
 }

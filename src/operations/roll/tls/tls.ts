@@ -22,6 +22,7 @@ import { releaseFor } from '../members/member-facts.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf, RollPhase } from '../work.ts'
 import { judgeMigration } from './checks.ts'
 import { draftMigration, type Phase, type TlsOptions } from './migration.ts'
+import { type Passwords, withoutPasswordFiles, writePasswordFiles } from './passwords.ts'
 import { probePorts, protocolChecks, SILENCE_MS, stageBlocker } from './probes.ts'
 import { STAGE_NAMES, targetStage } from './stages.ts'
 
@@ -43,13 +44,15 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
     }
 
     const migration = await draftMigration(options, env)
-    const { startStages, phases } = migration
+    const { startStages, passwords, phases } = migration
     const diff = (draft: MemberDraft): ConfigDiff => diffOf(draft, releaseFor(memberOf(draft, env), env))
     onDiffs(phases.flatMap(({ drafts }, i) => drafts.map((draft) => ({ phase: i + 1, ...diff(draft) }))))
 
     const { refused, findings } = await judgeMigration(migration, options, env)
+    const kind = buildRollKind(phases, options.off, env)
     return {
-      ...buildRollKind(phases, options.off, env),
+      ...kind,
+      phases: kind.phases.map((phase, i) => withPasswords(phase, passwords, i === 0)),
       base: {
         from: Object.fromEntries([...startStages].map(([id, stage]) => [id, STAGE_NAMES[stage]])),
         to: STAGE_NAMES[targetStage(options)],
@@ -58,8 +61,27 @@ export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff
       findings,
       begin: async () => {
         for (const { directory, drafts } of phases) await saveFiles(directory, drafts)
+        await writePasswordFiles(passwords, env)
       },
     }
+  }
+}
+
+/** The password files are created after the confirmation, so the checks of the plan cannot read them. */
+function withPasswords(phase: RollPhase, passwords: Passwords, isFirst: boolean): RollPhase {
+  return {
+    ...phase,
+    detail(member) {
+      const paths = isFirst ? passwords.get(member.id)!.flatMap(({ file }) => file?.path ?? []) : []
+      return (
+        phase.detail!(member) + (paths.length === 0 ? '' : `; only the server can read the new ${paths.join(' and ')}`)
+      )
+    },
+    writtenConfig: (member) => phase.newConfig!(member),
+    newConfig(member) {
+      const config = phase.newConfig!(member)
+      return config === undefined ? undefined : withoutPasswordFiles(config, passwords.get(member.id)!)
+    },
   }
 }
 
