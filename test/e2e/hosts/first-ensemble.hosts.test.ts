@@ -131,6 +131,8 @@ describeInFull.each(Object.entries(LAYOUTS))('a new user of %s', (layout, instal
     const doctor = await zk2.run('zkops data doctor /var/lib/zookeeper')
     expect(doctor.exitCode, doctor.stdout + doctor.stderr).toBe(1)
     const repair = /^ +1\. (zkops data repair .*)/m.exec(doctor.stdout)![1]
+    // systemd would otherwise keep starting the server, so the repair would be refused.
+    await zk2.must('systemctl stop zookeeper')
     expect(await zk2.must(`${repair} --execute`)).toContain('verified')
     await zk2.must('systemctl start zookeeper')
     await serving(hosts)
