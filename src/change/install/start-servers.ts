@@ -1,7 +1,7 @@
 /* Starts servers together, waits until they serve, and explains a start that fails. */
 
 import { surveyHost } from '../../hosts/survey/survey.ts'
-import { type ObservedMember, platformOf } from '../../net/observe/model.ts'
+import { type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'
 import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
@@ -27,14 +27,19 @@ export async function startServers(sites: readonly ServiceSite[], work: ServerWo
   await work.movePods?.('start', sites)
 
   // The first failure ends the waits for the other servers.
+  const hasPeers = sites.length > 1
   const waits = new AbortController()
   const signal = AbortSignal.any([work.signal, waits.signal])
-  await Promise.all(sites.map((site) => waitUntilServing(site, sinceMs, { ...work, signal }))).finally(() =>
-    waits.abort(),
+  await Promise.all(sites.map((site) => waitUntilServing(site, { sinceMs, hasPeers }, { ...work, signal }))).finally(
+    () => waits.abort(),
   )
 }
 
-async function waitUntilServing(site: ServiceSite, sinceMs: number, work: ServerWork): Promise<void> {
+async function waitUntilServing(
+  site: ServiceSite,
+  { sinceMs, hasPeers }: { readonly sinceMs: number; readonly hasPeers: boolean },
+  work: ServerWork,
+): Promise<void> {
   const { executor, dataDir, dataLogDir, supervisor } = site
   const { waitMs, signal, progress } = work
   const watch = new StartWatch(undefined, {
@@ -46,6 +51,11 @@ async function waitUntilServing(site: ServiceSite, sinceMs: number, work: Server
   let reportedState = ''
   for (;;) {
     const member = await queryServer(site, work)
+    if (hasPeers && stateOf(member) === 'standalone') {
+      throw new ZkopsError('stopped.not-back', `${siteName(site)} runs standalone, apart from the other members`, {
+        hint: 'Check that its start command runs QuorumPeerMain with the zoo.cfg that lists them.',
+      })
+    }
     const state = progressText(member)
     if (state !== reportedState) progress.step(`${siteName(site)} ${state}`)
     if (serves(member)) return supervisor.settle(signal, waitMs)

@@ -1,13 +1,15 @@
 /*
- * The one test of whether a restarted member is back, for a roll, its resumption and a repair: it serves under one
- * leader, has the expected configuration, and the other members still serve. Pure.
+ * The one test of whether a restarted member is back, for a roll, its resumption, a repair and a released pod: it serves
+ * under one leader, has the expected configuration, and the other members still serve.
  */
 
 import { hex64 } from '../../support/bigint.ts'
 import { sameConfig } from './config-text.ts'
 import { leaderProblem, requiresSameList, syncCountProblem } from './gates.ts'
 import { isLeaving, listMismatch } from './rollout.ts'
+import type { SessionEnv } from './sessions.ts'
 import { namesWithStates, stateText, UNREACHED } from './state-text.ts'
+import { withStoredVersions } from './stored-versions.ts'
 import type { RollMember, RollView } from './view.ts'
 
 /** The highest number of outstanding requests that is considered normal (health.outstanding). */
@@ -15,20 +17,46 @@ const NORMAL_OUTSTANDING = 50
 /** A member that was busy before its restart may have this many times as many. */
 const TOLERATED_GROWTH = 2
 
-/** Whether the members that report a configuration version all have the same one. */
-export function haveSameVersion({ members }: RollView): boolean {
+/** Whether the serving members all have the same configuration version, as far as it can be read. */
+export async function haveSameVersion(view: RollView, env: SessionEnv): Promise<boolean> {
+  return reportSameVersion(await withStoredVersions(view, env))
+}
+
+function reportSameVersion({ members }: RollView): boolean {
   return new Set(members.flatMap(({ configVersion }) => configVersion ?? [])).size === 1
 }
 
-/**
- * Returns why member `id` is not back. `before` is the view from before its restart. A repeated step passes the
- * `hadSameVersion` of its first attempt, because that attempt may have caused a difference.
- */
+export interface Expectation {
+  /** The view from before the restart. */
+  readonly before: RollView
+  /** A repeated step has that of its first attempt, because that attempt may have caused a difference. */
+  readonly hadSameVersion: boolean
+  /** The ensemble is known to have had a dynamic configuration, whatever `before` shows. */
+  readonly wasDynamic?: boolean
+  /** The user has accepted an outage, so the other members may not serve yet. */
+  readonly isOutage?: boolean | undefined
+}
+
+/** Returns why member `id` is not back. It opens sessions only if nothing else speaks against that. */
+export async function whyNotBack(
+  view: RollView,
+  id: number,
+  { before, hadSameVersion, wasDynamic = Boolean(before.membership?.version), isOutage }: Expectation,
+  env: SessionEnv,
+): Promise<string | undefined> {
+  const isReady = view.members.some((member) => member.id === id && member.ready)
+  const problem = isOutage && isReady ? undefined : rejoinBlocker(view, id, before, hadSameVersion)
+  if (problem !== undefined || view.leaders.length !== 1) return problem
+  const completeView = await withStoredVersions(view, env, wasDynamic)
+  return configProblem(completeView.members.find((member) => member.id === id)!, completeView, hadSameVersion)
+}
+
+/** The part of `whyNotBack` that the members' own reports decide. Pure. */
 export function rejoinBlocker(
   view: RollView,
   id: number,
   before: RollView,
-  hadSameVersion: boolean = haveSameVersion(before),
+  hadSameVersion: boolean = reportSameVersion(before),
 ): string | undefined {
   const restartedMember = view.members.find((member) => member.id === id)
   if (restartedMember?.platform !== undefined) return `server ${id} does not answer: ${restartedMember.platform.reason}`

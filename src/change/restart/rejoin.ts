@@ -6,7 +6,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { RestartWork } from './commands.ts'
 import type { StartWatch } from './failed-start.ts'
 import { CHECK_COMMAND, isDown, notBackError, otherMembersLostError, standaloneError } from './rejoin-errors.ts'
-import { lostSince, rejoinBlocker } from './rejoin-gate.ts'
+import { lostSince, whyNotBack } from './rejoin-gate.ts'
 import { actionMember, type RollMember, type RollView } from './view.ts'
 
 const POLL_MS = 200
@@ -26,8 +26,8 @@ interface Restart {
   /** The member and the ensemble before the restart. */
   readonly member: RollMember
   readonly before: RollView
-  /** As for `rejoinBlocker`. */
-  readonly hadSameVersion: boolean | undefined
+  /** As in `Expectation`. */
+  readonly hadSameVersion: boolean
   readonly start: StartWatch
   readonly actions: readonly MemberAction[]
   /** The error of a restart command that hung or was cut short. */
@@ -56,7 +56,7 @@ export async function waitForRejoin(restart: Restart, work: RestartWork): Promis
 
     const rejoinProblem = sufficesInOutage(poll, isLast, work)
       ? undefined
-      : rejoinBlocker(view, id, before, hadSameVersion)
+      : await whyNotBack(view, id, { before, hadSameVersion, isOutage: work.outage }, work)
     const why = rejoinProblem ?? (await missingEvidence(polledMember!))
     if (why === undefined) {
       if (polledMember?.ready) await actions.supervisor(actionMember(polledMember)).settle(signal, waitMs)
@@ -77,8 +77,7 @@ interface Poll {
 
 /** In an accepted outage, only the last member has to serve. The others have to respond, and get some time to rejoin. */
 function sufficesInOutage({ polledMember, waitedMs }: Poll, isLast: boolean, work: RestartWork): boolean {
-  if (!work.outage || polledMember?.answer == null) return false
-  if (polledMember.ready) return true
+  if (!work.outage || polledMember?.answer == null || polledMember.ready) return false
   // Half of the timeout at most, so that this wait ends before the restart counts as failed.
   const rejoinMs = Math.min(work.lacksQuorum ? SURVIVAL_MS : REJOIN_MS, work.waitMs / 2)
   return !isLast && waitedMs > rejoinMs

@@ -6,6 +6,7 @@ import type { ZkopsError } from '../../support/errors.ts'
 import { type RestartWork, waitForExit, watchPort } from './commands.ts'
 import { watchStart } from './failed-start.ts'
 import { waitForRejoin } from './rejoin.ts'
+import { haveSameVersion } from './rejoin-gate.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
 import type { RollMember, RollView } from './view.ts'
 
@@ -19,7 +20,7 @@ interface RestartRequest {
   readonly member: RollMember
   readonly before: RollView
   readonly trace: Trace
-  /** As for `rejoinBlocker`. */
+  /** As in `Expectation` (default: what the members show now). */
   readonly hadSameVersion?: boolean | undefined
   /** The process on the member's host, if a survey found it. */
   readonly pid?: number | undefined
@@ -42,7 +43,8 @@ interface Restarted {
 
 /** Throws `stopped.*`, `server.*`, `environment.*` and `interrupted`. */
 export async function runRestart(request: RestartRequest, work: RestartWork): Promise<Restarted> {
-  const { member, before, hadSameVersion, trace, pid, commands, isLast = false, trustsStop = false } = request
+  const { member, before, trace, pid, commands, isLast = false, trustsStop = false } = request
+  const hadSameVersion = request.hadSameVersion ?? (await haveSameVersion(before, work))
   const startedMs = clock.now()
   const port = watchPort(member, trace, work)
   const start = watchStart(member, pid, work)

@@ -69,9 +69,11 @@ export async function rollAccess({ found: { target } }: Pick<RestartEnv, 'found'
   return { timeoutMs, tls, sasl, routes, auth }
 }
 
+export type SessionEnv = Pick<RestartEnv, 'found' | 'signal'>
+
 export async function withMemberSession<T>(
   member: RollMember,
-  env: RestartEnv,
+  env: SessionEnv,
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const access = await rollAccess(env)

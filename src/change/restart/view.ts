@@ -9,6 +9,7 @@ import type { Membership } from '../../net/observe/membership.ts'
 import {
   idOf,
   isInQuorum,
+  isSynced,
   type MemberAddress,
   type MemberResponse,
   type MemberState,
@@ -136,7 +137,7 @@ function memberOf(member: ObservedMember, membership: Membership | null): RollMe
     state,
     answer,
     role: state === 'observing' ? 'observer' : (declaredRole ?? 'participant'),
-    ready: isInQuorum(member) && (answer?.zabState ?? 'broadcast').toLowerCase() === 'broadcast',
+    ready: isInQuorum(member) && isSynced(member),
     unreached: isUnreached(member),
     ...(routeFailureOf(member) === undefined ? {} : { relayFailed: true }),
     platform: platformOf(member),

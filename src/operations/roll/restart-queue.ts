@@ -67,7 +67,8 @@ export class RestartQueue {
     const phase = work.kind.phases[plannedStep.phase]!
     const trace = await traceOf(member)
     // A resumed step keeps the baseline of its earlier attempt, which may already have changed the member.
-    const baseline = { ...freshBaseline, hadSameVersion: haveSameVersion(view), ...work.baselines?.get(plannedStep.n) }
+    const hadSameVersion = await haveSameVersion(view, work)
+    const baseline = { ...freshBaseline, hadSameVersion, ...work.baselines?.get(plannedStep.n) }
     const attempt = { n: plannedStep.n, member, view, pid, baseline, last: this.remainingSteps.length === 1 }
     this.lastAttempt = attempt
 

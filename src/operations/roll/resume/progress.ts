@@ -3,7 +3,7 @@
 import { type Journal, progressOf } from '../../../change/ensemble/journal.ts'
 import { regressionOf } from '../../../change/restart/aspects.ts'
 import { compareWith } from '../../../change/restart/compare-baseline.ts'
-import { rejoinBlocker } from '../../../change/restart/rejoin-gate.ts'
+import { haveSameVersion, whyNotBack } from '../../../change/restart/rejoin-gate.ts'
 import { hasRestarted, type Trace, traceOf } from '../../../change/restart/trace.ts'
 import type { RollMember } from '../../../change/restart/view.ts'
 import type { Baseline } from '../../../ensemble/restart/compare.ts'
@@ -31,14 +31,22 @@ export async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<
     const member = roll.members.find((candidate) => candidate.id === id)
     const isUntouched = !attempts.some(({ step }) => step === i + 1)
     const isUpgraded = roll.kind.kind === 'roll upgrade' && member && roll.kind.phases[phase]!.isDone?.(member)
-    if (isUntouched && isUpgraded && isBack(member, undefined, roll)) done.add(i + 1)
+    if (isUntouched && isUpgraded && (await isBack(member, undefined, journal, roll))) done.add(i + 1)
   }
   return done
 }
 
 /** The other members are judged by the checks of the remaining steps, so the present view stands in for the earlier one. */
-function isBack({ id }: RollMember, baseline: Baseline | undefined, { observer: { first } }: Unplanned): boolean {
-  return rejoinBlocker(first, id, first, baseline?.hadSameVersion) === undefined
+async function isBack(
+  { id }: RollMember,
+  baseline: Baseline | undefined,
+  { plan }: RollJournal,
+  roll: Unplanned,
+): Promise<boolean> {
+  const { first } = roll.observer
+  const hadSameVersion = baseline?.hadSameVersion ?? (await haveSameVersion(first, roll))
+  const wasDynamic = Boolean(first.membership?.version) || Number(plan.base.configVersion) > 0
+  return (await whyNotBack(first, id, { before: first, hadSameVersion, wasDynamic }, roll)) === undefined
 }
 
 /** Only the last attempt at each step counts: the process may have changed because an earlier one was rolled back. */
@@ -67,7 +75,7 @@ async function hasSucceeded(
   const plannedStep = journal.data.steps[step - 1]
   const member = roll.members.find(({ id }) => id === plannedStep?.id)
   const baseline = baselinesOf(journal).get(step)
-  if (member === undefined || oldTrace === undefined || !isBack(member, baseline, roll)) return false
+  if (member === undefined || oldTrace === undefined || !(await isBack(member, baseline, journal, roll))) return false
 
   // `hasRestarted` returns undefined if the evidence is inconclusive. The step is then repeated.
   if (hasRestarted(oldTrace, await traceOf(member), member, isRestartRecorded) !== true) return false
