@@ -12,6 +12,7 @@ import { type Keyboard, openKeyboard } from './terminal/keyboard.ts'
 export interface ExecutionFlags {
   readonly 'dry-run': boolean
   readonly execute: boolean
+  readonly accept?: string | readonly string[] | undefined
 }
 
 interface LossFlags extends ExecutionFlags {
@@ -62,12 +63,13 @@ export abstract class ChangeCommand extends ZkopsCommand {
    * input, such as a loss that the user has accepted. A snapshot that differs from the plan is an error instead.
    */
   protected async changeAsPlanned(
-    change: Change,
+    plannedChange: Change,
     flags: ExecutionFlags,
     confirmation: string | null = null,
   ): Promise<PlanResult | ChangeResult> {
     // In a shell, the target was found before this command began.
     if (this.needsNamedServer && this.targets.changeAmbiguity !== undefined) throw this.targets.changeAmbiguity
+    const change = await this.guarded(plannedChange, flags)
     const { plan, refused, findings } = change
     const planResult: PlanResult = this.completed({ plan, refused, findings })
     this.print(this.planText(planResult))
@@ -110,6 +112,11 @@ export abstract class ChangeCommand extends ZkopsCommand {
       requireConfirmation(requiredBy, flags.confirm, confirmation)
     }
     return this.change(change, flags, confirmation)
+  }
+
+  /** Every change to members passes here, so that none reaches the ensemble of another context or engine. */
+  protected async guarded(change: Change, { accept = [] }: ExecutionFlags): Promise<Change> {
+    return this.needsNamedServer ? this.targets.guard(change, [accept].flat(), this.signal) : change
   }
 
   /** Creates the dialog for a change to members that may be pods. The dialog runs each plan through `changeFiles`. */

@@ -30,8 +30,11 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
     this.print(prechecksText(this.completed(prepared.prechecks ?? []), outcome, style))
     this.print(configDiffsText(prepared.files ?? [], style))
     const { output } = flags
-    const result = await this.change(change, output === undefined ? flags : { 'dry-run': true, execute: false })
-    if (output !== undefined && change.refused === null) await save?.(output)
+    const result = await this.change(
+      change,
+      output === undefined ? flags : { ...flags, 'dry-run': true, execute: false },
+    )
+    if (output !== undefined && result.refused === null) await save?.(output)
     this.print(rollTimingText(result, style))
     return { ...result, ...details }
   }

@@ -1,6 +1,6 @@
 import { conflictsText, type PreparedZnodes, previewText, type ZnodeChangeDetails } from '../render/znode/change.ts'
 import { isSmallChange, type SmallPlanOptions, smallPlanText, smallResultText } from '../render/znode/small-change.ts'
-import type { ChangeResult, PlanResult } from '../support/change.ts'
+import type { Change, ChangeResult, PlanResult } from '../support/change.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { quoted } from '../support/shell-words.ts'
 import { ChangeCommand, type ExecutionFlags } from './change-command.ts'
@@ -39,6 +39,11 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
     // Applying the change can find further conflicts, so the details are read again.
     this.print(conflictsText(details(), plannedDetails.conflictCount, style))
     return { ...result, ...details() }
+  }
+
+  /** The planner has made this check, with the members that its own session has reached. */
+  protected override async guarded(change: Change): Promise<Change> {
+    return change
   }
 
   protected override planText(result: PlanResult): string {

@@ -20,6 +20,7 @@ import type { FoundTarget, LazyTarget, LiveOptions, TargetHosts } from '../confi
 import type { CredentialOffer } from '../ensemble/credentials/offer.ts'
 import type { Discovery } from '../ensemble/discovery/model.ts'
 import { type SearchContext, searchContext } from '../ensemble/inventory/search-context.ts'
+import type { Change } from '../support/change.ts'
 import type { ChosenTarget, OnChosen } from '../support/chosen-target.ts'
 import { parseHostAddress } from '../support/host-address.ts'
 import type { Selector } from '../support/selector.ts'
@@ -65,6 +66,15 @@ export class Resolver {
   get changeAmbiguity(): Error | undefined {
     const source = this.#chosen?.base.source
     return source?.kind === 'host' ? source.changeAmbiguity : undefined
+  }
+
+  /** Refuses a change to the members of that target if its inventory has reached another ensemble. */
+  async guard(change: Change, accept: readonly string[], signal: AbortSignal): Promise<Change> {
+    const base = this.#chosen?.base
+    if (base?.source.kind !== 'inventory') return change
+    const live = this.#lastLive?.base.source === base.source ? this.#lastLive.target : undefined
+    const { guardedChange } = await import('./guard.ts')
+    return guardedChange(change, { base, live }, accept, signal)
   }
 
   /** How printed commands select that target again. Until it is resolved, that is what the flags name. */

@@ -1,5 +1,5 @@
 /* A value whose two readings select different data is a usage error, which prints a working command for each. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -81,6 +81,7 @@ describe('a time without a zone', () => {
     `snapshot show repo --at ${DURING}`,
     `log dump repo --since ${DURING}`,
     `snapshot find @ --older-than ${DURING}`,
+    "inspect locks @ --history --since '2026-11-24 14:22:00'",
   ])('%s', async (line) => {
     const [local, utc] = await outputOfReadings(line, inBerlin)
     expect(local).not.toBe(utc)
@@ -104,6 +105,18 @@ describe('a time without a zone', () => {
     const { exitCode, stderr } = await runIn(zone, line)
     expect(exitCode, stderr).toBe(0)
     expect(stderr).not.toContain('no zone')
+  })
+
+  test('the lines of a server log are compared too', async () => {
+    const [file, inventory] = [join(root, 'zookeeper.log'), join(root, 'logs.yaml')]
+    const lineAt = (time: string) => `2026-11-24T${time}.000+0000 [myid:1] - INFO  [main:QuorumPeer@1] - at ${time}\n`
+    writeFileSync(file, lineAt('13:30:00') + lineAt('14:30:00'))
+    writeFileSync(inventory, `ensembles: {prod: {exec: sh -c, logs: ${file}, servers: [{id: 1, host: 127.0.0.1}]}}`)
+    const since = (time: string) => `ensemble logs --inventory ${inventory} --since '2026-11-24 ${time}'`
+
+    const [local, utc] = await outputOfReadings(since('14:00'), inBerlin)
+    expect([local.match(/at \S+/g), utc.match(/at \S+/g)]).toEqual([['at 13:30:00', 'at 14:30:00'], ['at 14:30:00']])
+    expect((await inBerlin(since('13:00'))).stdout).toBe(local)
   })
 
   test('standard input is compared too', async () => {

@@ -51,19 +51,14 @@ async function waitUntilServing(
   let reportedState = ''
   for (;;) {
     const member = await queryServer(site, work)
-    if (hasPeers && stateOf(member) === 'standalone') {
-      throw new ZkopsError('stopped.not-back', `${siteName(site)} runs standalone, apart from the other members`, {
-        hint: 'Check that its start command runs QuorumPeerMain with the zoo.cfg that lists them.',
-      })
-    }
+    if (hasPeers) requireNotStandalone(site, member)
     const state = progressText(member)
     if (state !== reportedState) progress.step(`${siteName(site)} ${state}`)
     if (serves(member)) return supervisor.settle(signal, waitMs)
     reportedState = state
 
     const waitedMs = clock.now() - startedMs
-    const mayHaveExited = member.answer === null && waitedMs > QUIET_MS
-    const exit = mayHaveExited ? await watch.failure() : undefined
+    const exit = mayHaveExited(member, waitedMs) ? await watch.failure() : undefined
     if (exit !== undefined || waitedMs > waitMs) {
       const problem = exit === undefined ? `${state}, after ${Math.round(waitMs / 1000)} s` : 'exited during startup'
       const hint = failureHint(member, await watch.cause(), exit)
@@ -71,6 +66,15 @@ async function waitUntilServing(
     }
     await clock.sleep(POLL_MS, signal)
   }
+}
+
+const mayHaveExited = ({ answer }: ObservedMember, waitedMs: number): boolean => answer === null && waitedMs > QUIET_MS
+
+function requireNotStandalone(site: ServiceSite, member: ObservedMember): void {
+  if (stateOf(member) !== 'standalone') return
+  throw new ZkopsError('stopped.not-back', `${siteName(site)} runs standalone, apart from the other members`, {
+    hint: 'Check that its start command runs QuorumPeerMain with the zoo.cfg that lists them.',
+  })
 }
 
 function progressText(member: ObservedMember): string {

@@ -99,7 +99,7 @@ export const OUTPUT = {
   }),
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
-    options: ['unsafe'] as const,
+    options: ['unsafe', 'wrong-ensemble'] as const,
     helpGroup: 'CHANGE',
   })(),
   explain: Flags.boolean({ summary: 'Show every value with its rule and inputs.' }),

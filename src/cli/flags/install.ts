@@ -40,3 +40,12 @@ export function liveTarget(flags: InstallFlags, targets: Resolver, reaches?: Rea
   const { inventory, ensemble, connect, sudo } = flags
   return targets.live({ inventory, ensemble, connect, sudo, reaches, ...credentialFileOptions(flags) })
 }
+
+/** For a change to members that has no other risk to accept. */
+export const ACCEPT_ENSEMBLE = {
+  accept: Flags.option({
+    summary: 'Risk to accept, overriding the refusal of the same name.',
+    options: ['wrong-ensemble'] as const,
+    helpGroup: 'CHANGE',
+  })(),
+}

@@ -40,6 +40,7 @@ export const MEMBER_CHANGE = {
       'config.rejected',
       'config.jvm-flag-invalid',
       'unverified-executor',
+      'wrong-ensemble',
     ],
     helpValue: '<risk>',
     ...COMMA_SEPARATED,
@@ -52,8 +53,10 @@ type MemberFlags = FlagValues<typeof MEMBER_TARGET> & Partial<FlagValues<typeof 
 /** Throws `usage` for a flag that has no effect without a member. `localFlags` also apply to local files. */
 function requireNoMemberFlags(flags: MemberFlags, paths: Paths, localFlags: object = {}): void {
   if (!('connect' in localFlags)) requireLocalPaths(flags, paths)
+  // A change to local files may be checked against an ensemble too.
+  const memberFlags = { ...flags, accept: flags.accept?.find((risk) => risk !== 'wrong-ensemble') }
   const strayFlag = Object.keys({ ...MEMBER_CHANGE, ...HOLD }).find(
-    (name) => !(name in localFlags) && flags[name as keyof MemberFlags] !== undefined,
+    (name) => !(name in localFlags) && memberFlags[name as keyof MemberFlags] !== undefined,
   )
   if (strayFlag !== undefined) throw new ZkopsError('usage', `--${strayFlag} requires --member`)
 }

@@ -11,7 +11,7 @@ export const RECONFIG = {
   ...LIVE,
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
-    options: ACCEPTABLE_RISKS,
+    options: [...ACCEPTABLE_RISKS, 'wrong-ensemble'] as const,
     multiple: true,
     helpGroup: 'CHANGE',
   })(),
@@ -56,7 +56,7 @@ export async function reconfigOptions(
 ) {
   return {
     live: await targets.live({ ...liveOptions(flags), reaches: 'hosts' }),
-    accept: flags.accept ?? [],
+    accept: flags.accept?.filter((risk) => risk !== 'wrong-ensemble') ?? [],
     strict: flags.strict,
     stop: flags.stop,
   }

@@ -31,6 +31,7 @@ const RISKS = [
   'same-container',
   'secret-readable',
   'boot',
+  'wrong-ensemble',
 ]
 
 /** Flags shared by all commands that start a rolling restart. */

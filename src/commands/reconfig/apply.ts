@@ -7,6 +7,7 @@ import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change
 import { readMembershipEntries } from '../../config/entries.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 import { prepareSaved, readSavedPlan } from '../../operations/reconfig/plan/saved-plan.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 export default class ReconfigApply extends OnlineChangeCommand {
   static override summary = 'Apply a complete membership list or a saved plan.'
@@ -29,7 +30,7 @@ export default class ReconfigApply extends OnlineChangeCommand {
     plan: Flags.string({
       summary: 'Plan file saved with -o.',
       helpValue: '<plan.json>',
-      exclusive: ['output', 'accept', 'stop'],
+      exclusive: ['output', 'stop'],
     }),
   }
 
@@ -37,6 +38,9 @@ export default class ReconfigApply extends OnlineChangeCommand {
     const { args, flags } = await this.parse(ReconfigApply)
     const context = liveContext(this.signal)
     if (flags.plan !== undefined) {
+      if (flags.accept?.some((risk) => risk !== 'wrong-ensemble')) {
+        throw new ZkopsError('usage', 'a saved plan has its accepted risks: pass --accept when you save it')
+      }
       const saved = await readSavedPlan(flags.plan)
       return this.applyPrepared(await prepareSaved(saved, await reconfigOptions(flags, this.targets), context), flags)
     }

@@ -15,10 +15,12 @@ import { sha256 } from '../../support/sha256.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import type { Target } from './target.ts'
 
+export type ScopedTarget = Pick<Target, 'name' | 'source' | 'servers' | 'scopes'>
+
 const NAME_HASH_LENGTH = 16
 
 /** Undefined unless the environment decides where the sessions of an inventory lead. */
-function recordFileOf({ name, source, servers, scopes = [] }: Target): string | undefined {
+function recordFileOf({ name, source, servers, scopes = [] }: ScopedTarget): string | undefined {
   const relayedServers = servers.filter(({ via, exec }) => via !== 'direct' && exec !== null)
   if (source.kind !== 'inventory' || relayedServers.length === 0) return undefined
   const wasPinned = relayedServers.some(({ exec, unpinnedExec }) => exec !== unpinnedExec)
@@ -29,18 +31,18 @@ function recordFileOf({ name, source, servers, scopes = [] }: Target): string | 
   return join(stateDirectory('scopes'), `${sha256(key).slice(0, NAME_HASH_LENGTH)}.json`)
 }
 
-export function isFirstUse(target: Target): boolean {
+export function isFirstUse(target: ScopedTarget): boolean {
   const file = recordFileOf(target)
   return file !== undefined && !existsSync(file)
 }
 
 /** Call it once a member has answered. A place with other members is not recorded. */
-export async function noteFirstUse(target: Target, membership: Ensemble | null): Promise<void> {
+export async function noteFirstUse(target: ScopedTarget, membership: Ensemble | null): Promise<void> {
   if (isFirstUse(target) && otherMembersReason(target, membership) === undefined) await recordScope(target)
 }
 
 /** Makes the present place that of the inventory. A user without a state directory can still read. */
-export async function recordScope(target: Target): Promise<void> {
+export async function recordScope(target: ScopedTarget): Promise<void> {
   const file = recordFileOf(target)
   if (file === undefined) return
   const [{ putOwnFile }, { makeDirectories }] = await Promise.all([
@@ -54,7 +56,7 @@ export async function recordScope(target: Target): Promise<void> {
 
 /** Why the ensemble with this membership is not that of the inventory. Undefined without such evidence. */
 export async function otherEnsembleReason(
-  target: Target,
+  target: ScopedTarget,
   readMembership: () => Promise<Ensemble | null>,
 ): Promise<string | undefined> {
   const file = recordFileOf(target)
@@ -62,7 +64,7 @@ export async function otherEnsembleReason(
   return otherScopeReason(target, file) ?? otherMembersReason(target, await readMembership())
 }
 
-function otherScopeReason({ scopes }: Target, file: string): string | undefined {
+function otherScopeReason({ scopes }: ScopedTarget, file: string): string | undefined {
   const recorded: readonly Scope[] | undefined = attempt(() => [...JSON.parse(readTextFile(file, LIMITS.state))])
   if (!recorded?.length || !areApart(recorded, scopes)) return undefined
   const first = recorded[0]!
@@ -74,7 +76,7 @@ function otherScopeReason({ scopes }: Target, file: string): string | undefined 
 const placeText = (scope: Scope): string =>
   scope.tool === 'kubectl' && scope.endpoint ? `${scopeText(scope)} (${scope.endpoint})` : scopeText(scope)
 
-function otherMembersReason({ servers }: Target, membership: Ensemble | null): string | undefined {
+function otherMembersReason({ servers }: ScopedTarget, membership: Ensemble | null): string | undefined {
   if (membership === null || !servers.every(hasPeerName)) return undefined
   const hosts = [...membership.servers.values()].flatMap(({ addresses }) => addresses.map(({ host }) => host))
   const names = hosts.filter(isName)

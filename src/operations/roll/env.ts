@@ -1,6 +1,7 @@
 /* Builds the context in which a change stops and starts members. */
 import { actionMember, type RollView } from '../../change/restart/view.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
+import { WRONG_ENSEMBLE } from '../../ensemble/inventory/wrong-ensemble.ts'
 import { memberActions } from '../../ensemble/member-actions.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
@@ -20,9 +21,9 @@ export const loggedCause: BaseEnv['loggedCause'] = async (...args) => {
 
 export const loadMs = (bytes: number): number => Math.round(bytes / LOAD_BYTES_PER_MS)
 
-/** Accepted lint errors belong to one change of settings, so they are not repeated. */
+/** Accepted lint errors belong to one change of settings, and an accepted ensemble is recorded, so neither is repeated. */
 export function riskFlags(accept: readonly string[]): string {
-  const risks = accept.filter((risk) => !risk.startsWith('config.'))
+  const risks = accept.filter((risk) => !risk.startsWith('config.') && risk !== WRONG_ENSEMBLE)
   return risks.map((risk) => ` --accept ${risk}`).join('')
 }
 

@@ -141,8 +141,11 @@ describeInFull('two contexts and an inventory', () => {
     await type("sed -i 's/ --context a -n a//' zkops.yaml && kubectl config use-context a")
     await type('zkops znode ls / && kubectl config use-context b')
     const refusal = await type('zkops znode create /first a --execute', 5)
-    await type(`${/(?<=To return there, run ")[^"]*/.exec(refusal)![0]} && zkops znode create /first a --execute`)
     const untouched = await site.stateOf('b')
+    for (const change of ['roll restart', 'reconfig remove 3', 'data repair --member 2 --hold']) {
+      expect(await type(`zkops ${change} --execute`, 5)).toContain('refused.wrong-ensemble')
+    }
+    await type(`${/(?<=To return there, run ")[^"]*/.exec(refusal)![0]} && zkops znode create /first a --execute`)
     await site.killAfter('delete pod', 'zkops roll restart --member 1 --execute')
     await type('zkops roll abort', 5)
     await type(`${/(?<=To switch, run: ).*/.exec(await type('zkops roll resume --execute', 5))![0]}`)
@@ -153,9 +156,12 @@ describeInFull('two contexts and an inventory', () => {
     const repair = 'zkops data repair --member 2 --hold --execute'
     await site.killAfter('original-containers":null', repair)
     await type('kubectl config use-context a && kubectl config set-context a --namespace=b')
-    await type(`${/(?<=To switch, run: ).*/.exec(await type(repair, 5))![0]} && ${repair}`)
+    await type(
+      `${/(?<=To switch, run: ).*|(?<=To return there, run ")[^"]*/.exec(await type(repair, 5))![0]} && ${repair}`,
+    )
     await serving(site.hostsOf('a'))
-    expect(await type(`kubectl config use-context b && ${repair}`)).toContain('Nothing to do')
+    const elsewhere = `kubectl config use-context b && ${repair} --accept wrong-ensemble`
+    expect(await type(elsewhere)).toContain('Nothing to do')
     expect(await site.stateOf('b')).toEqual(untouched)
   })
 })

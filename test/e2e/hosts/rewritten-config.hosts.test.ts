@@ -1,5 +1,7 @@
 /* No change lets another user read a secret in zoo.cfg, although real servers rewrite that file with their umask. */
 import { expect, test } from 'vitest'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { CLIENT_STORES, installClientStores } from '../../helpers/hosts/client-tls.ts'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import { leakingChannels } from '../../helpers/hosts/other-user.ts'
 import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
@@ -63,6 +65,23 @@ describeInFull('a secret in zoo.cfg', () => {
     const { findings } = JSON.parse((await ensemble.zkops('health check --json')).stdout)
     expect(findings.filter(({ code, severity }) => code === 'health.blind' && severity !== 'info')).toEqual([])
     await refusalOf('roll config --set admin.enableServer=true')
+  })
+
+  test('is avoided by roll tls, which puts the password into a private file', OPTIONS, async () => {
+    using authority = createOpensslCa()
+    await using ensemble = await deployLayout('forking', {
+      prepare: (host) => installClientStores(host, authority, 'hunter2'),
+    })
+    const { run } = probesOf(ensemble)
+    await ensemble.operator.must('umask 077; echo hunter2 >store.password', { user: 'admin' })
+    const [keyStore, trustStore] = ['key', 'trust'].map((kind) => CLIENT_STORES[`ssl.${kind}Store.location`])
+    const stores = `--key-store ${keyStore} --trust-store ${trustStore} --store-password-file store.password`
+
+    const { verified } = await run(`roll tls ${stores} --settle 100ms --execute`)
+    expect(verified.filter(({ ok }) => ok === false)).toEqual([])
+    const host = ensemble.host(1)
+    expect(await leakingChannels(host, ['keyStore.passwordPath'])).toContain('AdminServer')
+    expect(await leakingChannels(host, ['hunter2'])).toEqual([])
   })
 
   test('stays private on the members and the joiner of a membership change', OPTIONS, async () => {

@@ -1,5 +1,7 @@
 /* The rolls that would leak a secret, or end without their effect. The members and their surveys are mocks. */
+import { once } from 'node:events'
 import { appendFileSync, chmodSync, statSync, writeFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
 import { describe, expect, test, vi } from 'vitest'
 import * as protection from '../../../src/change/secrets/protection.ts'
 import { whyManaged } from '../../../src/ensemble/config-source.ts'
@@ -69,6 +71,27 @@ test('clientPort is not removed while the entry keeps the port open', async () =
   const { refused } = await hosts.plan(kind, {}, { ...ONE, accept })
   expect(refused).toMatchObject({ code: 'refused.client-port', why: expect.stringContaining('stays open') })
   expect((await hosts.plan(kind, {}, { ...ONE, accept: [...accept, 'client-port'] })).refused).toBeNull()
+})
+
+test('a client port is not closed while it has connections', async () => {
+  await using hosts = await fakeHosts()
+  // zkops reaches the mock on another port, so only the other clients speak against the roll.
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address()
+  appendFileSync(hosts.path(1), `clientPort=${hosts.ensemble.ports[0]}\nsecureClientPort=${port}\n`)
+  const close = (accept = []) => hosts.plan(setting('secureClientPort='), {}, { ...ONE, accept })
+  expect((await close()).refused).toBeNull()
+
+  const client = connect(port, '127.0.0.1')
+  try {
+    await once(server, 'connection')
+    const why = expect.stringContaining(`port ${port}, which still has 1 connection from 127.0.0.1`)
+    expect((await close()).refused).toMatchObject({ code: 'refused.client-port', why })
+    expect((await close(['client-port'])).refused).toBeNull()
+  } finally {
+    client.destroy()
+  }
 })
 
 test("a profile's heap that no file can carry refuses the roll", async () => {

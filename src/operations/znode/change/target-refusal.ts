@@ -1,7 +1,8 @@
 /* Refuses a change whose session has reached other servers than the user means. */
 
 import { type Connection, liveMembership } from '../../../change/znodes/connection.ts'
-import { otherEnsembleReason, recordScope } from '../../../ensemble/inventory/first-scope.ts'
+import { recordScope } from '../../../ensemble/inventory/first-scope.ts'
+import { WRONG_ENSEMBLE, wrongEnsembleRefusal } from '../../../ensemble/inventory/wrong-ensemble.ts'
 import { formerVoters, splitOffText } from '../../../ensemble/split-off.ts'
 import { fourLetterCommand } from '../../../net/admin/four-letter.ts'
 import { parseEndpoints } from '../../../net/client/resolve.ts'
@@ -14,19 +15,13 @@ import { hostPort } from '../../../support/host-port.ts'
 const STANDALONE_SERVER_ID = 1
 
 export async function targetRefusal(connection: Connection, accept: readonly string[]): Promise<Refusal | undefined> {
-  const otherEnsemble = accept.includes('wrong-ensemble') ? undefined : await inventoryRefusal(connection)
+  const otherEnsemble = await wrongEnsembleRefusal(connection.target, accept, () => liveMembership(connection))
   return otherEnsemble ?? (accept.includes('split-off') ? undefined : splitOffRefusal(connection))
 }
 
 /** Call it when the change is applied, so that a dry run accepts nothing. */
 export async function keepAcceptedTarget({ target }: Connection, accept: readonly string[]): Promise<void> {
-  if (accept.includes('wrong-ensemble')) await recordScope(target)
-}
-
-async function inventoryRefusal(connection: Connection): Promise<Refusal | undefined> {
-  const why = await otherEnsembleReason(connection.target, () => liveMembership(connection))
-  if (why === undefined) return undefined
-  return refusal('wrong-ensemble', `${why}. If this is the intended ensemble, pass --accept wrong-ensemble`)
+  if (accept.includes(WRONG_ENSEMBLE)) await recordScope(target)
 }
 
 async function splitOffRefusal(connection: Connection): Promise<Refusal | undefined> {
