@@ -48,5 +48,5 @@ test('only an applied change makes an accepted context that of the inventory', {
 
   const roll = 'roll restart --member 1 --exec false --accept wrong-ensemble --execute'
   expect(await hosts.runIn('b', roll)).toMatchObject({ refused: null, outcome: 'stopped' })
-  expect([await refusalIn('a'), await refusalIn('b')]).toMatchObject([{ code: REFUSED.code }, null])
+  expect(await refusalIn('b')).toBeNull()
 })

@@ -1,9 +1,20 @@
 /* Closes a member's zoo.cfg or its directory to other users before a change, and opens it again in the undo. */
 
+import { posix } from 'node:path'
+import { modeGrants, READ } from '../../datadir/access/permissions.ts'
 import type { MemberHost } from '../../hosts/member-host.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
+import { bytesOf, isOpenToOthers } from '../../hosts/survey/next-start.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
-import { type Closure, exposureOf, type Leak, SECRET_READABLE, type SecretChange } from './exposure.ts'
+import {
+  type Closure,
+  exposureOf,
+  hidesNewFiles,
+  type Leak,
+  SECRET_READABLE,
+  type SecretChange,
+  secretsIn,
+} from './exposure.ts'
 import { inspectPaths, type PathState, setDirectory, setFile } from './paths.ts'
 
 /** Journals store it. */
@@ -24,7 +35,28 @@ type ServerFacts = Pick<SecretChange, 'umask' | 'user' | 'writesDirectory'>
 
 export function serverFactsOf(survey: Survey | undefined): ServerFacts {
   const writesDirectory = survey?.configDir?.writable.answer === 'yes'
-  return { umask: survey?.process?.umask, user: survey?.user, writesDirectory }
+  return { umask: survey && umaskOf(survey), user: survey?.user, writesDirectory }
+}
+
+/** That of the process. A stopped server has that of its only unit, if the unit's files set one value. */
+function umaskOf({ process, units, hasUndecidedUnits, launchers }: Survey): number | undefined {
+  if (process !== undefined || units?.length !== 1 || hasUndecidedUnits) return process?.umask
+  const [value, ...others] = new Set(launchers.flatMap(({ content }) => content.match(/(?<=^UMask=)[0-7]+$/gm) ?? []))
+  return value === undefined || others.length > 0 ? undefined : Number.parseInt(value, 8)
+}
+
+/** The secrets in a server's zoo.cfg that other users cannot read now, and that its umask would not hide in a rewrite. */
+export function guardedKeysOf(survey: Survey): readonly string[] {
+  const file = survey.files.config
+  if (file === undefined || hidesNewFiles(umaskOf(survey)) || isPublic(file.path, survey)) return []
+  // Nothing shows that a file which `exec` may not read has no secret.
+  if (file.status === 'denied') return [`the private file ${file.path}`]
+  return [...secretsIn(bytesOf(file) ?? new Uint8Array()).keys()]
+}
+
+function isPublic(file: string, survey: Survey): boolean {
+  const mode = survey.paths.get(file)?.mode ?? 0
+  return modeGrants(mode, 'others', READ) && isOpenToOthers(posix.dirname(file), survey)
 }
 
 /** Throws the failures of `exec`. */

@@ -4,7 +4,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import type { Reaches, Resolver } from '../../target/resolver.ts'
-import { duration, type FlagValues } from './common.ts'
+import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
 import type { MemberFlags } from './input.ts'
 import { type CREDENTIAL_FILES, credentialFileOptions } from './live.ts'
 
@@ -28,12 +28,13 @@ export const missingFlag = (flag: string): ZkopsError =>
 
 type InstallFlags = FlagValues<typeof INSTALL> &
   Omit<MemberFlags, 'member'> &
-  Partial<FlagValues<typeof CREDENTIAL_FILES>>
+  Partial<FlagValues<typeof CREDENTIAL_FILES>> & { readonly accept?: string | readonly string[] | undefined }
 
 /** Undefined without --install. */
 export async function installOptions(flags: InstallFlags, targets: Resolver, context: TaskContext, reaches?: Reaches) {
   if (!flags.install) return undefined
-  return { live: await liveTarget(flags, targets, reaches), waitMs: flags.wait, ...context }
+  const accept = [flags.accept ?? []].flat()
+  return { live: await liveTarget(flags, targets, reaches), waitMs: flags.wait, accept, ...context }
 }
 
 export function liveTarget(flags: InstallFlags, targets: Resolver, reaches?: Reaches): ReturnType<Resolver['live']> {
@@ -41,11 +42,12 @@ export function liveTarget(flags: InstallFlags, targets: Resolver, reaches?: Rea
   return targets.live({ inventory, ensemble, connect, sudo, reaches, ...credentialFileOptions(flags) })
 }
 
-/** For a change to members that has no other risk to accept. */
-export const ACCEPT_ENSEMBLE = {
+/** For the commands that replace the members' data. */
+export const ACCEPT_INSTALL = {
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
-    options: ['wrong-ensemble'] as const,
+    options: ['wrong-ensemble', 'secret-readable'] as const,
+    ...COMMA_SEPARATED,
     helpGroup: 'CHANGE',
   })(),
 }

@@ -7,7 +7,7 @@ import { IDENTITY, repositoryOptions, TIMELINE } from '../../cli/flags/backup.ts
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'
 import { configFlag, directoryFlag } from '../../cli/flags/common.ts'
 import { HOLD } from '../../cli/flags/hold.ts'
-import { ACCEPT_ENSEMBLE, INSTALL, installOptions, liveTarget, missingFlag } from '../../cli/flags/install.ts'
+import { ACCEPT_INSTALL, INSTALL, installOptions, liveTarget, missingFlag } from '../../cli/flags/install.ts'
 import { CREDENTIAL_FILES, liveContext } from '../../cli/flags/live.ts'
 import { RECOVER } from '../../cli/flags/recover.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
@@ -67,7 +67,7 @@ export default class BackupRestore extends ChangeCommand {
       summary: 'Transaction log directory (dataLogDir) of the members (default: as in --from).',
       ...MEMBERS,
     }),
-    ...ACCEPT_ENSEMBLE,
+    ...ACCEPT_INSTALL,
     ...ACCEPT_LOSS,
     confirm: {
       ...ACCEPT_LOSS.confirm,

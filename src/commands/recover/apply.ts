@@ -2,7 +2,7 @@ import { example } from '../../cli/base-command.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS, requireConfirmation } from '../../cli/flags/accept-loss.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/input.ts'
-import { ACCEPT_ENSEMBLE, installOptions } from '../../cli/flags/install.ts'
+import { ACCEPT_INSTALL, installOptions } from '../../cli/flags/install.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
 import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { stepsText } from '../../render/config/steps.ts'
@@ -32,7 +32,7 @@ export default class RecoverApply extends ChangeCommand {
   static override args = { places: DATA_DIRECTORIES }
   static override flags = {
     ...RECOVER,
-    ...ACCEPT_ENSEMBLE,
+    ...ACCEPT_INSTALL,
     confirm: {
       ...ACCEPT_LOSS.confirm,
       summary: 'Confirmation for --execute: the --output directory, or with --install the name of the ensemble.',

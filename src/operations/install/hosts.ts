@@ -52,6 +52,8 @@ export interface InstallOptions extends TaskContext {
   readonly live: FoundTarget
   readonly waitMs: number | undefined
   readonly hold?: boolean | undefined
+  /** The risks that the user accepts. */
+  readonly accept?: readonly string[] | undefined
   /** A joiner may have another release than the members. */
   readonly acceptsMixed?: boolean
   /** A joiner may have too little memory for the members' heap. */

@@ -15,11 +15,14 @@ import { type InstallOptions, serverWork, siteOf } from '../install/hosts.ts'
 import type { InstalledTree, Launches } from '../install/proof.ts'
 import { startPhase } from '../install/steps.ts'
 import { verifyInstalled } from '../install/verify.ts'
+import { protectInstalled } from './secrets.ts'
 
 export interface RecoveryData extends JobData {
   readonly update: InventoryUpdate
   /** `isInPlace`: the host has a survivor's installation, whose service is left as it is. */
   readonly paths: readonly (InstallPaths & { readonly isInPlace: boolean })[]
+  /** The secrets for which the directory of zoo.cfg is closed. Journals of earlier releases lack them. */
+  readonly secretKeys?: readonly string[]
   readonly tree: InstalledTree
   readonly launches?: Launches
   /** The command that restores zkops.yaml, if it changes. */
@@ -59,13 +62,13 @@ export async function deploymentOf(
     ...(await siteOf(paths, work)),
     script: `/var/backups/zkops-${data.bundle}-${paths.id}.sh`,
   }))
-  const install = (site: (typeof sites)[number]) =>
-    runInstaller(
-      site,
-      site.isInPlace ? null : site.unit,
-      { before: `install -D -m 600 install.sh ${site.script}` },
-      work.signal,
-    )
+  const { secretKeys = [] } = data
+  const install = async (site: (typeof sites)[number]): Promise<void> => {
+    const before = `install -D -m 600 install.sh ${site.script}`
+    await runInstaller(site, site.isInPlace ? null : site.unit, { before }, work.signal)
+    await protectInstalled(site, `${site.confDir}/${site.configName}`, secretKeys, work.signal)
+  }
+  const closing = secretKeys.length === 0 ? '' : '; keeps the directory of zoo.cfg closed to other users'
   const directories = new Set(data.paths.flatMap(({ confDir, dataDir, logDir }) => [confDir, dataDir, logDir]))
   return {
     data,
@@ -73,7 +76,7 @@ export async function deploymentOf(
       phase(
         'install',
         sitesName(sites),
-        `runs install.sh: ${[...directories].join(', ')}; the old files go into ${UNDO_DIRECTORY}`,
+        `runs install.sh: ${[...directories].join(', ')}; the old files go into ${UNDO_DIRECTORY}${closing}`,
         () => inTurn(sites, install),
       ),
       ...inventoryPhases(target, data.update, 'list only the new members'),

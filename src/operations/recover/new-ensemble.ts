@@ -26,6 +26,7 @@ import { deploymentOf, type RecoveryData } from './deployment.ts'
 import type { Recovery } from './draft.ts'
 import { examineHosts, installationOf, type RecoveryHosts, recoveryHostsRefusal, recoveryNotes } from './hosts.ts'
 import type { RecoverOptions } from './options.ts'
+import { judgeSecrets } from './secrets.ts'
 
 /** Where the tree of the new members comes from: the survivors or a repository. */
 export interface DataSource extends Pick<Job, 'notes' | 'findings'> {
@@ -64,8 +65,11 @@ export async function planNewEnsemble(
   const { servers } = hosts
 
   const inventory = inventoryChange(target, update)
+  const secrets = await judgeSecrets(survivors, install.accept ?? [], work.signal)
   const hostRefusal =
-    recoveryHostsRefusal(hosts, request.zookeeper ? release.name : undefined, snapshotBytes) ?? inventory.refused
+    recoveryHostsRefusal(hosts, request.zookeeper ? release.name : undefined, snapshotBytes) ??
+    inventory.refused ??
+    secrets.refused
   const network = hostRefusal === null ? await checkPaths(servers, work) : { refused: hostRefusal, notes: [] }
 
   const stage = async (): Promise<void> => {
@@ -80,6 +84,7 @@ export async function planNewEnsemble(
     key: source.key,
     bundle: recovery.bundle,
     update,
+    secretKeys: secrets.keys,
     ...installationOf(hosts, recovery, request.from !== undefined),
     // The plan has no step if zkops.yaml stays as it is, and then there is nothing to undo.
     inventoryUndo: inventory.plan.steps.map(() => inventory.plan.undo),

@@ -94,6 +94,17 @@ describeInFull('a secret in zoo.cfg', () => {
     expect(await Promise.all([1, 2, 3].map(leaked))).toEqual(['', '', ''])
   })
 
+  test('stays private on the survivor and the new member of a recovery', OPTIONS, async () => {
+    await using ensemble = await deployLayout('forking', { members: 2, reconfig: true, properties: PASSWORD })
+    const { run, leaked } = probesOf(ensemble)
+    await run('znode create /app kept --execute')
+    await ensemble.stop(1, 2)
+    await ensemble.host(1).must(`chmod 600 ${ensemble.layout.config}*`)
+    await ensemble.addHost(3)
+    await run('recover apply --member 1 --server 11=zk1 13=zk3 --install --confirm prod --execute')
+    expect(await Promise.all([1, 3].map(leaked))).toEqual(['', ''])
+  })
+
   test.each(['debian', 'confluent'] as const)("is not written into root's public file on %s", OPTIONS, async (name) => {
     await using ensemble = await deployLayout(name, { members: 1 })
     const { run, leaked, modes } = probesOf(ensemble)

@@ -3,23 +3,20 @@
  * undo is a membership change too, so it leaves the directories closed.
  */
 
-import { posix } from 'node:path'
 import { type Phase, phase } from '../../../change/install/job.ts'
-import { hidesNewFiles, secretsIn } from '../../../change/secrets/exposure.ts'
 import {
   closePaths,
   closingText,
+  guardedKeysOf,
   leakRefusal,
   leakText,
   type PlannedProtection,
   planProtection,
   serverFactsOf,
 } from '../../../change/secrets/protection.ts'
-import { modeGrants, READ } from '../../../datadir/access/permissions.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { type MemberHost, memberHost } from '../../../hosts/member-host.ts'
-import type { RemoteFile, Survey } from '../../../hosts/survey/model.ts'
-import { bytesOf, isOpenToOthers } from '../../../hosts/survey/next-start.ts'
+import type { Survey } from '../../../hosts/survey/model.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import type { Executor } from '../../../net/remote/command.ts'
 import { throwIfRefused } from '../../../support/change.ts'
@@ -106,23 +103,10 @@ async function guardedServers(
   const guarded = async (member: ObservedMember): Promise<GuardedServer | undefined> => {
     const executor = executorFor(member, lines.get(idOf(member)!), target)
     const survey = await surveyOf(member, executor, signal)
-    const file = survey?.files.config
-    if (executor === undefined || survey === undefined || file === undefined) return undefined
-    const keys = secretKeysOf(file)
-    if (keys.length === 0 || hidesNewFiles(survey.process?.umask) || isPublic(file.path, survey)) return undefined
-    return { executor, survey, config: file.path, keys }
+    if (executor === undefined || survey === undefined) return undefined
+    const keys = guardedKeysOf(survey)
+    return keys.length === 0 ? undefined : { executor, survey, config: survey.files.config!.path, keys }
   }
   const servers = await Promise.all([...members, ...joiners.map(({ member }) => member)].map(guarded))
   return servers.filter((server) => server !== undefined)
-}
-
-/** A file that `exec` may not read is private, and nothing shows that it has no secret. */
-function secretKeysOf(file: RemoteFile): readonly string[] {
-  if (file.status === 'denied') return [`the private file ${file.path}`]
-  return [...secretsIn(bytesOf(file) ?? new Uint8Array()).keys()]
-}
-
-function isPublic(file: string, survey: Survey): boolean {
-  const mode = survey.paths.get(file)?.mode ?? 0
-  return modeGrants(mode, 'others', READ) && isOpenToOthers(posix.dirname(file), survey)
 }
