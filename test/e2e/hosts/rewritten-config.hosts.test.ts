@@ -64,7 +64,7 @@ describeInFull('a secret in zoo.cfg', () => {
     expect(await leakingChannels(host, ['hunter2'])).not.toContain('AdminServer')
     const { findings } = JSON.parse((await ensemble.zkops('health check --json')).stdout)
     expect(findings.filter(({ code, severity }) => code === 'health.blind' && severity !== 'info')).toEqual([])
-    await refusalOf('roll config --set admin.enableServer=true')
+    await refusalOf('roll config --set admin.enableServer=true --set admin.serverAddress=127.0.0.1')
   })
 
   test('is avoided by roll tls, which puts the password into a private file', OPTIONS, async () => {

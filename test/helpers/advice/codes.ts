@@ -21,6 +21,7 @@ export const RUN_BY: Readonly<Record<string, Test>> = {
   loss: ['e2e/data/data-live.server.test.ts', 'is wiped without consent only while the others have its writes'],
   'not-authorised': ['e2e/reconfig/reconfig-live.server.test.ts', 'refuses a wrong password'],
   output: ['e2e/data/repair-locations.server.test.ts', 'a full disk: changes nothing'],
+  'secret-readable': ['e2e/hosts/rewritten-config.hosts.test.ts', 'is not shown by the AdminServer'],
   unfinished: ['e2e/reconfig/reconfig-live.server.test.ts', 'a failed stop is retried'],
   ...provoked('directories', 'disk', 'downgrade', 'leader', 'membership', 'no-executor', 'no-help', 'no-successor'),
   ...provoked('not-kept', 'not-writable', 'other-command', 'reconfig-disabled', 'standalone', 'start-order', 'tls'),
@@ -34,7 +35,7 @@ export const WITHOUT_COMMAND: readonly string[] = list(`
   foreign-inventory fuzzy heap hold hole id id-taken inventory-alias java-version joiner-behind joiner-differs
   joiner-unreachable journal jvm-flag jvm-flags link lint locked maintenance-over member members-differ no-client-part
   no-election-port no-match no-quorum not-a-boundary not-in-line not-listed not-reached not-synced nothing-to-do
-  other-device other-ensemble other-place other-volume out-of-order pending releases-differ reused-id same-name secret-readable server-directory
+  other-device other-ensemble other-place other-volume out-of-order pending releases-differ reused-id same-name server-directory
   settings-differ shared-address shared-directory static-differs superuser-exists target-exists
   two-leaders two-participants two-voters undo-bundle unknown-id unknown-release upgrade-path upgrade-release
 `)
