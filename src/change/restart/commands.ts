@@ -23,6 +23,8 @@ export interface RestartEnv {
   readonly waitMs: number
   readonly accept: readonly string[]
   readonly signal: AbortSignal
+  /** A resumed roll began with a dynamic configuration. The present view may have that of a member which has lost it. */
+  readonly wasDynamic?: boolean
   /** Diagnoses what the server has logged since a failed start. */
   loggedCause(server: TargetServer, sinceMs: number, signal: AbortSignal): Promise<LoggedCause | undefined>
 }

@@ -31,8 +31,6 @@ export interface Expectation {
   readonly before: RollView
   /** A repeated step has that of its first attempt, because that attempt may have caused a difference. */
   readonly hadSameVersion: boolean
-  /** The ensemble is known to have had a dynamic configuration, whatever `before` shows. */
-  readonly wasDynamic?: boolean
   /** The user has accepted an outage, so the other members may not serve yet. */
   readonly isOutage?: boolean | undefined
 }
@@ -41,13 +39,13 @@ export interface Expectation {
 export async function whyNotBack(
   view: RollView,
   id: number,
-  { before, hadSameVersion, wasDynamic = Boolean(before.membership?.version), isOutage }: Expectation,
+  { before, hadSameVersion, isOutage }: Expectation,
   env: SessionEnv,
 ): Promise<string | undefined> {
   const isReady = view.members.some((member) => member.id === id && member.ready)
   const problem = isOutage && isReady ? undefined : rejoinBlocker(view, id, before, hadSameVersion)
   if (problem !== undefined || view.leaders.length !== 1) return problem
-  const completeView = await withStoredVersions(view, env, wasDynamic)
+  const completeView = await withStoredVersions(view, env)
   return configProblem(completeView.members.find((member) => member.id === id)!, completeView, hadSameVersion)
 }
 

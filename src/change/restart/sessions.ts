@@ -69,7 +69,7 @@ export async function rollAccess({ found: { target } }: Pick<RestartEnv, 'found'
   return { timeoutMs, tls, sasl, routes, auth }
 }
 
-export type SessionEnv = Pick<RestartEnv, 'found' | 'signal'>
+export type SessionEnv = Pick<RestartEnv, 'found' | 'signal' | 'wasDynamic'>
 
 export async function withMemberSession<T>(
   member: RollMember,

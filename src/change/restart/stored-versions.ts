@@ -9,10 +9,10 @@ import type { RollMember, RollView } from './view.ts'
 
 /**
  * Adds the configuration of each serving member that has not reported it. A static one is not read, because the
- * leader's znode may then be outdated. `wasDynamic` is for a view whose membership may come from a member at fault.
+ * leader's znode may then be outdated.
  */
-export async function withStoredVersions(view: RollView, env: SessionEnv, wasDynamic = false): Promise<RollView> {
-  const isDynamic = wasDynamic || Boolean(view.membership?.version)
+export async function withStoredVersions(view: RollView, env: SessionEnv): Promise<RollView> {
+  const isDynamic = env.wasDynamic === true || Boolean(view.membership?.version)
   // A session is a transaction, which would keep the data of an only member from being compared by its zxid.
   if (!isDynamic || view.members.length === 1 || mustAvoidWrites(view.members)) return view
   return { ...view, members: await Promise.all(view.members.map((member) => withStoredVersion(member, env))) }

@@ -149,7 +149,7 @@ test.each([
 })
 
 test('a resumed upgrade skips a member that the platform has upgraded meanwhile', async () => {
-  const journal = { entries: [], plan: { base: {} }, data: { steps: [1, 2].map((id) => ({ phase: 0, id })) } }
+  const journal = { entries: [], data: { steps: [1, 2].map((id) => ({ phase: 0, id })) } }
   const phases = [{ isDone: ({ id }: { id: number }) => id === 2 }]
   const first = rollView({ states: 'LFF' })
   const roll = { members: first.members, observer: { first }, kind: { kind: 'roll upgrade', phases } }

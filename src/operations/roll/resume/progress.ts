@@ -31,22 +31,16 @@ export async function doneSteps(journal: RollJournal, roll: Unplanned): Promise<
     const member = roll.members.find((candidate) => candidate.id === id)
     const isUntouched = !attempts.some(({ step }) => step === i + 1)
     const isUpgraded = roll.kind.kind === 'roll upgrade' && member && roll.kind.phases[phase]!.isDone?.(member)
-    if (isUntouched && isUpgraded && (await isBack(member, undefined, journal, roll))) done.add(i + 1)
+    if (isUntouched && isUpgraded && (await isBack(member, undefined, roll))) done.add(i + 1)
   }
   return done
 }
 
 /** The other members are judged by the checks of the remaining steps, so the present view stands in for the earlier one. */
-async function isBack(
-  { id }: RollMember,
-  baseline: Baseline | undefined,
-  { plan }: RollJournal,
-  roll: Unplanned,
-): Promise<boolean> {
+async function isBack({ id }: RollMember, baseline: Baseline | undefined, roll: Unplanned): Promise<boolean> {
   const { first } = roll.observer
   const hadSameVersion = baseline?.hadSameVersion ?? (await haveSameVersion(first, roll))
-  const wasDynamic = Boolean(first.membership?.version) || Number(plan.base.configVersion) > 0
-  return (await whyNotBack(first, id, { before: first, hadSameVersion, wasDynamic }, roll)) === undefined
+  return (await whyNotBack(first, id, { before: first, hadSameVersion }, roll)) === undefined
 }
 
 /** Only the last attempt at each step counts: the process may have changed because an earlier one was rolled back. */
@@ -75,7 +69,7 @@ async function hasSucceeded(
   const plannedStep = journal.data.steps[step - 1]
   const member = roll.members.find(({ id }) => id === plannedStep?.id)
   const baseline = baselinesOf(journal).get(step)
-  if (member === undefined || oldTrace === undefined || !(await isBack(member, baseline, journal, roll))) return false
+  if (member === undefined || oldTrace === undefined || !(await isBack(member, baseline, roll))) return false
 
   // `hasRestarted` returns undefined if the evidence is inconclusive. The step is then repeated.
   if (hasRestarted(oldTrace, await traceOf(member), member, isRestartRecorded) !== true) return false

@@ -73,6 +73,7 @@ export async function rebuildRoll(
     accept,
     exec,
     to: to ?? undefined,
+    wasDynamic: Number(journal.plan.base.configVersion) > 0,
     ...context,
   })
   const kind = await kindOf(journal.plan.kind as KindName, kindData, options.otherKinds)(env)
