@@ -6,6 +6,7 @@ import { podWaitMs, reachGoal } from '../../change/pods/supervisor.ts'
 import { observerOf } from '../../change/restart/observer.ts'
 import { haveSameVersion, whyNotBack } from '../../change/restart/rejoin-gate.ts'
 import { diagnoseCommand } from '../../ensemble/remedies.ts'
+import { isSynced } from '../../net/observe/model.ts'
 import { podNamesOf } from '../../net/platform/pod-hold.ts'
 import { readAgain } from '../../net/platform/pod-set.ts'
 import type { Check } from '../../support/change.ts'
@@ -37,11 +38,11 @@ const RELEASE_OUTCOMES = {
   silent: { ok: false, text: 'does not serve as a member' },
 } as const
 
-/** Nothing is known from before the hold, so the other members are the reference. */
-async function isBack(id: number, { target, signal }: HoldWork): Promise<boolean> {
+/** Nothing is known from before the hold, so the other members are the reference. Undefined if they cannot be observed. */
+async function isBack(id: number, { target, signal }: HoldWork): Promise<boolean | undefined> {
   const env = { found: { target, findings: [] }, signal }
   const view = (await observerOf(env.found, signal).catch(nullUnlessFatal))?.first
-  if (view === undefined) return false
+  if (view === undefined) return undefined
   const others = view.members.filter((member) => member.id !== id)
   const hadSameVersion = await haveSameVersion({ ...view, members: others }, env)
   return (await whyNotBack(view, id, { before: view, hadSameVersion }, env)) === undefined
@@ -52,7 +53,7 @@ async function servesCheck(set: MemberSet, name: string, work: HoldWork): Promis
   const voters = target.servers.filter(({ role }) => role !== 'observer')
   const observe = async (): Promise<keyof typeof RELEASE_OUTCOMES> => {
     const server = await queryServer({ executor: set.servers.get(name)! }, work)
-    if (serves(server) && (await isBack(set.servers.get(name)!.id, work))) return 'serves'
+    if (serves(server) && ((await isBack(set.servers.get(name)!.id, work)) ?? isSynced(server))) return 'serves'
     if ((await readAgain(set, signal)).pods.some((pod) => pod.name === name && pod.keepsCrashing)) return 'crashes'
     if (server.answer === null) return 'silent'
     const members = await Promise.all(voters.map((executor) => queryServer({ executor }, work)))
