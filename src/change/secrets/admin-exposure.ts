@@ -59,7 +59,7 @@ function reachOf(state: ServerState): 'nobody' | 'host' | 'network' {
 export const LONG_PASSWORD = 24
 const MIN_DISTINCT_CHARACTERS = 8
 
-/** Nobody can log in with a digest, so it helps a reader only to test guesses of the password. */
+/** A digest does not work as a login, so it helps a reader only to test guesses of the password. */
 function hasUnguessableDigest(state: ServerState, credentials: string | null): boolean {
   if (credentials === null) return false
   const [user, ...parts] = credentials.split(':')

@@ -96,7 +96,7 @@ function adviceFor({ keys }: AdminLeak, state: ServerState, { flags }: Unplanned
   const ways = [
     ...new Set(keys.flatMap((key) => harmlessForm(key, state) ?? [])),
     `If nothing uses the AdminServer, first run "${disable}"`,
-    `To go on as it is, pass --accept ${SECRET_READABLE}`,
+    `To keep it as it is, pass --accept ${SECRET_READABLE}`,
   ]
   return ways.join('. ')
 }
