@@ -23,7 +23,7 @@ export const PLAN_FLAGS = {
   ...RECONFIG,
   output: Flags.string({
     char: 'o',
-    summary: 'File to save the plan to instead of applying it. Apply it later with "zkops reconfig apply".',
+    summary: 'Only save the plan here, for "zkops reconfig apply".',
     helpValue: '<plan.json>',
     helpGroup: 'CHANGE',
   }),
