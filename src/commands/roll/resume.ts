@@ -10,7 +10,7 @@ import type { RollResult } from '../../render/roll/roll.ts'
 export default class RollResume extends OnlineChangeCommand {
   static override summary = 'Resume an interrupted or stopped rolling restart.'
   static override description =
-    "Skip the members that the journal records as done. Whether an interrupted restart happened is determined from the process id and start time (on this machine) or the server's counters. The roll continues with its original commands, pauses and safety checks, unless you pass --exec.\n\nRefused (exit 5) while the original process is running, or if the membership has changed."
+    "Skip the members that the journal records as done. Whether an interrupted restart happened is determined from the process id and start time (on this machine) or the server's counters. The roll continues with its original commands, pauses and safety checks, unless you pass --exec.\n\nRefused (exit 5) while the roll still runs, or if the membership has changed."
   static override examples = [
     example('Preview the remaining steps.', '--dry-run'),
     example('Resume through ssh, without a prompt.', '-c ssh://zk1 --sudo --execute'),
