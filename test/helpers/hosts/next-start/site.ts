@@ -1,0 +1,88 @@
+/* A layout that zkops reaches through an ssh address, and what zkops says about the next start of its members. */
+import type { Finding } from '../../../../src/support/finding.ts'
+import type { CliResult } from '../../cli/run.ts'
+import { deployLayout, type LayoutEnsemble, type LayoutOptions } from '../deployments/deploy-layout.ts'
+import { LAYOUTS, type LayoutName } from '../deployments/layouts.ts'
+import { OWN_JAVA } from './file-damage.ts'
+import { outlastSlack, writeFirstTransactions } from './real-start.ts'
+
+export type Shape = 'standalone' | 'one member' | 'three members'
+/** `owner` logs in as the server's user, who has no sudo. */
+export type Access = 'root' | 'owner'
+
+export interface Health {
+  readonly findings: readonly Finding[]
+  readonly restart?: { readonly members: readonly { readonly answer: string; readonly proof?: string }[] }
+}
+
+export type Site = LayoutEnsemble & { readonly shape: Shape }
+
+const allowLogin = (user: string): string => `usermod -s /bin/sh -p '*' ${user}
+  install -m 644 ~admin/.ssh/authorized_keys /etc/ssh/authorized_keys
+  echo 'AuthorizedKeysFile /etc/ssh/authorized_keys' >>/etc/ssh/sshd_config
+  systemctl restart ssh`
+
+/** Each host has its own copy of Java. On return, every change of a file is later than the start. */
+export async function deploySite(name: LayoutName, shape: Shape, options: LayoutOptions = {}): Promise<Site> {
+  const ensemble = await deployLayout(name, {
+    members: shape === 'three members' ? 3 : 1,
+    properties: { ...(shape === 'one member' && { standaloneEnabled: false }), ...options.properties },
+    async prepare(host) {
+      await host.must(`set -e\n${OWN_JAVA}\n${allowLogin(LAYOUTS[name].user)}`)
+      await options.prepare?.(host)
+    },
+  })
+  try {
+    await ensemble.operator.must('rm zkops.yaml', { user: 'admin' })
+    await writeFirstTransactions(ensemble.host(1))
+    for (const id of ensemble.ids) await outlastSlack(ensemble.host(id), ensemble.layout)
+    return { ...ensemble, shape }
+  } catch (error) {
+    await ensemble[Symbol.asyncDispose]()
+    throw error
+  }
+}
+
+export function targetOf({ layout }: Site, access: Access = 'root'): string {
+  return access === 'root' ? '-c ssh://zk1 --sudo' : `-c ssh://${layout.user}@zk1`
+}
+
+export function jsonOf<T>({ exitCode, stdout, stderr }: CliResult): T {
+  if (!stdout.startsWith('{')) throw new Error(`zkops exited with ${exitCode} and without JSON:\n${stdout}${stderr}`)
+  return JSON.parse(stdout)
+}
+
+export async function healthOf(site: Site, access: Access = 'root'): Promise<Health> {
+  const result = await site.zkops(`health --json ${targetOf(site, access)}`)
+  const health = jsonOf<Health>(result)
+  if (health.findings === undefined) throw new Error(`health has failed:\n${result.stdout}${result.stderr}`)
+  return health
+}
+
+/** The loss of the only server is accepted, so that a refusal has another reason. */
+export function dryRunOf(site: Site, id: number, access: Access = 'root'): Promise<CliResult> {
+  const selection = site.shape === 'three members' ? `--member ${id}` : '--accept downtime'
+  return site.zkops(`restart ${selection} --dry-run --json ${targetOf(site, access)}`)
+}
+
+export interface Said {
+  readonly answer: 'no' | 'unknown' | 'yes'
+  /** The changed inputs that an unknown names. */
+  readonly inputs: readonly string[]
+  readonly messages: readonly string[]
+}
+
+/** Silence counts as yes. Releases up to 0.8.0 have no `answer`, and each of their alarms counts as no. */
+export function saidAbout({ findings }: Health, { shape }: Site, id: number): Said {
+  const about = findings.filter(({ member }) => shape !== 'three members' || member === String(id))
+  const alarms = about.filter(({ code, severity }) => code === 'health.next-start' && severity !== 'info')
+  const noes = about.filter((one) => (one.evidence?.answer ?? (alarms.includes(one) && 'no')) === 'no')
+  if (noes.length > 0) return { answer: 'no', inputs: [], messages: noes.map(({ message }) => message) }
+
+  const unknowns = alarms.filter(({ evidence }) => evidence?.answer === 'unknown')
+  return {
+    answer: unknowns.length > 0 ? 'unknown' : 'yes',
+    inputs: unknowns.flatMap(({ evidence }) => (evidence?.inputs as readonly string[] | undefined) ?? []),
+    messages: unknowns.map(({ message }) => message),
+  }
+}
