@@ -17,6 +17,7 @@ import { log } from './log.ts'
 import { logDiff } from './log-diff.ts'
 import { updateManual } from './manual.ts'
 import { member } from './member.ts'
+import { nextStart } from './next-start.ts'
 import { parquet } from './parquet.ts'
 import { preflight } from './preflight.ts'
 import { relay } from './relay.ts'
@@ -61,6 +62,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   health,
   changes,
   preflight,
+  'next-start': nextStart,
   relay,
   targets,
   member,

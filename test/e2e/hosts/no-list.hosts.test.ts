@@ -17,9 +17,10 @@ import { DAMAGES, type Damage, damageFile } from '../../helpers/hosts/next-start
 import { outlastSlack, restartServer } from '../../helpers/hosts/next-start/real-start.ts'
 import {
   type Access,
+  checkHealth,
   deploySite,
   dryRunOf,
-  healthOf,
+  REFUSED,
   type Said,
   type Shape,
   type Site,
@@ -33,10 +34,10 @@ import { SEED } from '../../helpers/runner/sample.ts'
 const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? (FULL ? 48 : 2))
 /** Consecutive seeds share a deployment. */
 const RUNS_PER_SITE = 8
-const REFUSED = 5
 const JAVA_HOME = '/opt/java'
 
-type Outcome = 'right' | 'miss' | 'false no' | 'not refused'
+/** `unreadable`: the check has failed as a whole, with the name of a file that stops the start. It is counted apart. */
+type Outcome = 'right' | 'unreadable' | 'miss' | 'false no' | 'not refused'
 
 interface Run {
   readonly access: Access
@@ -80,11 +81,12 @@ async function perform(site: Site, id: number, run: Run): Promise<{ outcome: Out
   const host = site.host(id)
   await outlastSlack(host, site.layout)
   const restore = await damageFile(host, site.layout, run)
-  const said = saidAbout(await healthOf(site, run.access), site, id)
+  const said = saidAbout(await checkHealth(site, run.access), site, id)
   const isNo = said.answer === 'no'
   const hasWarned = isNo || (await namesFile(host, said, run))
   const dryRunAgrees = !isNo || (await dryRunOf(site, id, run.access)).exitCode === REFUSED
-  const serves = await restartServer(host, site.layout)
+  const hasLeftPeers = async () => site.ids.length > 1 && (await site.mode(id)) === 'standalone'
+  const serves = (await restartServer(host, site.layout)) && !(await hasLeftPeers())
 
   await restore()
   expect(await restartServer(host, site.layout), `the server serves with ${run.file} restored`).toBe(true)
@@ -92,6 +94,7 @@ async function perform(site: Site, id: number, run: Run): Promise<{ outcome: Out
 
   const details = `said ${said.answer}, ${serves ? 'serves' : 'does not serve'}${said.messages.map((text) => `\n    ${text}`).join('')}`
   if (!serves && !hasWarned) return { outcome: 'miss', details }
+  if (said.answer === 'error') return { outcome: serves ? 'false no' : 'unreadable', details }
   if (serves && isNo) return { outcome: 'false no', details }
   return { outcome: dryRunAgrees ? 'right' : 'not refused', details }
 }
@@ -104,7 +107,7 @@ describeOnHosts('a damaged file that a start reads', () => {
     'is reported if, and refused only if, it stops the start',
     { timeout },
     async () => {
-      const counts: Record<Outcome, number> = { right: 0, miss: 0, 'false no': 0, 'not refused': 0 }
+      const counts: Record<Outcome, number> = { right: 0, unreadable: 0, miss: 0, 'false no': 0, 'not refused': 0 }
       const wrong: string[] = []
       for (const [number, ownSeeds] of Map.groupBy(seeds, (seed) => Math.floor(seed / RUNS_PER_SITE))) {
         const { layout, shape, id } = siteOf(number)
@@ -120,7 +123,7 @@ describeOnHosts('a damaged file that a start reads', () => {
           const line = `seed ${seed}: ${outcome}: ${layout}, ${shape}, as ${run.access}: ${run.damage} ${run.file}: ${details}`
           console.log(line)
           counts[outcome]++
-          if (outcome !== 'right') wrong.push(line)
+          if (outcome !== 'right' && outcome !== 'unreadable') wrong.push(line)
         }
       }
       console.log(`${RUNS} runs from seed ${SEED}: ${JSON.stringify(counts)}`)

@@ -44,9 +44,10 @@ export async function unitFiles(host: Host, { unit }: Layout): Promise<readonly 
   return regularFiles(host, paths.split(/\s+/))
 }
 
-/** Follows systemd and every service, because a server may be started by a unit, a login or an agent. */
+/** Follows systemd, sshd and the agent, because each of them starts the server of some layout. */
 async function trace(host: Host, action: () => Promise<void>): Promise<readonly string[]> {
-  const services = 'systemctl show -P MainPID ssh agent | grep -x "[1-9][0-9]*" | sed "s/^/-p /"'
+  const services =
+    'cd /sys/fs/cgroup/system.slice; grep -hs . ssh.service/cgroup.procs agent.service/cgroup.procs | sed "s/^/-p /"'
   const tracer = host.spawn(`exec strace -f -z -y -e trace=open,openat,execve -o /run/trace $(${services}) -p 1`)
   await tracer.printed(/Process 1 attached/)
   await action().finally(() => tracer.kill('SIGTERM'))
