@@ -18,9 +18,11 @@ function fingerprintOf({ survey }: Member): string {
   )
 }
 
+export const isScheduled = (effort: StartOptions['effort']): boolean => effort === 'scheduled' || effort === 'monitor'
+
 /** Undefined if the member has to be examined again. */
 export function keptAssessment(member: Member, { effort, before }: StartOptions): StoredAssessment | undefined {
-  const kept = effort === 'full' ? undefined : before?.members[member.key]?.assessment
+  const kept = isScheduled(effort) ? before?.members[member.key]?.assessment : undefined
   if (kept === undefined) return undefined
   const ageMs = Date.now() - Date.parse(kept.at)
   return ageMs >= 0 && ageMs < DAY_MS && kept.inputs === fingerprintOf(member) ? kept : undefined

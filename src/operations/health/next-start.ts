@@ -16,13 +16,16 @@ import { isUnknownStart } from '../../hosts/survey/next-start.ts'
 import type { StartProbes } from '../../hosts/trial/examine.ts'
 import type { Trial } from '../../hosts/trial/trial.ts'
 import type { Replay } from '../preflight/replay.ts'
-import { assessmentOf, keptAssessment } from './kept-assessment.ts'
+import { assessmentOf, isScheduled, keptAssessment } from './kept-assessment.ts'
 import { type KnownMember, preflightMembers } from './preflight-members.ts'
 import { checkSecurity, failedCheck } from './start-security.ts'
 
 export interface StartOptions {
-  /** `launcher` asks only what is pending. A `scheduled` check and a `monitor` reuse the results of earlier runs. */
-  readonly effort: 'launcher' | 'full' | 'scheduled' | 'monitor'
+  /**
+   * `launcher` asks only what is pending, and a `diagnosis` reads the data files itself. A `scheduled` check and a
+   * `monitor` reuse the results of earlier runs.
+   */
+  readonly effort: 'launcher' | 'diagnosis' | 'full' | 'scheduled' | 'monitor'
   /** The previous run. Undefined if no state is kept, and then a scheduled check probes only changed inputs. */
   readonly before?: Pick<StoredRun, 'members'> | null | undefined
   readonly signal: AbortSignal
@@ -52,7 +55,7 @@ export async function nextStartsOf(
   const members = preflightMembers(overview, surveys, target)
   const keptOf = (member: KnownMember) => keptAssessment(member, options)
   const dueMembers = members.filter((member) => member.survey !== undefined && member.hasRelease && !keptOf(member))
-  const isThorough = effort === 'full' || (effort !== 'launcher' && options.before !== undefined)
+  const isThorough = isScheduled(effort) ? options.before !== undefined : effort !== 'launcher'
   const examinedMembers = isThorough ? dueMembers : []
 
   const deadline = effort === 'monitor' ? AbortSignal.timeout(MONITOR_BUDGET * target.timeoutMs) : undefined
@@ -69,7 +72,7 @@ export async function nextStartsOf(
   }
   const [probes, costly, securityAnswers] = await Promise.all([
     Promise.all(dueMembers.map((member) => unlessLate(probe(member), lateProbes))),
-    unlessLate(examineCostly(examinedMembers, members, overview, target, limited), undefined),
+    unlessLate(examineCostly(examinedMembers, members, overview, target, { effort, signal: limited }), undefined),
     effort === 'launcher' ? [] : checkSecurity(members, examinedMembers, target, signal),
   ])
 
@@ -110,12 +113,12 @@ async function examineCostly(
   members: readonly KnownMember[],
   overview: Overview,
   target: Target,
-  signal: AbortSignal,
+  { effort, signal }: StartOptions,
 ): Promise<{ readonly replays: ReadonlyMap<number, Replay>; readonly answers: readonly Answer[] }> {
   if (dueMembers.length === 0) return { replays: new Map(), answers: [] }
   const { readReplays, replayAnswers } = await import('../preflight/replay.ts')
   const { pathAnswers } = await import('../preflight/running-paths.ts')
-  const voters = dueMembers.filter((member) => member.votes && isServing(member))
+  const voters = effort === 'diagnosis' ? [] : dueMembers.filter((member) => member.votes && isServing(member))
   const [replays, ofPaths] = await Promise.all([
     readReplays(voters, signal),
     pathAnswers(members, overview, target, signal),
