@@ -91,6 +91,11 @@ describe_launch() {
   describe_output "$written"
   # shellcheck disable=SC2012 # Only ls shows the targets of all descriptors at once.
   { section jars; ls -l "$process/fd" | sed -n "s|.*/\([^/]*[.]jar\).*|\1|p"; }
+  # systemd keeps a service running after its unit has been deleted or masked.
+  containing_unit "$process"
+  case " $service_names " in *" $containing "*) ;; *)
+    case $containing in *zookeeper* | *zk*) section lost-unit "$(missing_units "$containing")" ;; esac ;;
+  esac
   for service in $service_names; do
     look_up "$service" server
     [ "/proc/$fact_value" = "$process" ] || continue

@@ -60,8 +60,6 @@ describe_inputs() (
   section input-times; stat -L -c "%Z %Y %W %f %n" "$@"
   section link-times; [ -z "$links" ] || stat -c "%Z %Y %W %f %n" $links
   unset IFS
-  containing_unit "$process"
-  [ -n "$own" ] || section lost-unit "$(missing_units "$containing")"
   for service in $own; do
     look_up "$service" User
     [ -z "$fact_value" ] || section account "$(id -u -- "$fact_value") $fact_value"

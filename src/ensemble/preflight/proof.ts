@@ -34,7 +34,7 @@ export function judgeStart(evidence: ProofEvidence, next: NextStart): Outcome {
   const isVouchedFor = trial?.result === 'started' ? isProvenByTrial : isModelled
   const unproven = changed.filter((input) => !isVouchedFor(input, evidence, next))
   if (unproven.length > 0) {
-    const why = `${changesText(unproven)}, and ${whyUntried(evidence, unproven)}`
+    const why = `${changesText(unproven)}, and ${whyUntried(evidence)}`
     return {
       answer: 'unknown',
       why,
@@ -75,19 +75,16 @@ function changesText(inputs: readonly ChangedInput[]): string {
   return `${paths.slice(0, SHOWN_INPUTS).join(', ')}${more} ${gone.length > 0 ? `${is} gone` : `${has} changed`}`
 }
 
-function whyUntried({ trial, needsReload }: ProofEvidence, unproven: readonly ChangedInput[]): string {
+function whyUntried({ trial, needsReload }: ProofEvidence): string {
   if (trial?.result === 'unknown') return trial.why
   if (trial === undefined) return 'no trial start can run there'
   if (needsReload) return 'a reboot would use other unit files than a restart: run "systemctl daemon-reload"'
-  if (unproven.some(({ path }) => isUnitFile(path))) return 'systemd cannot restart it'
   return 'a server may use the rewritten part only after its start'
 }
 
-const isUnitFile = (path: string): boolean => path.includes('/systemd/')
-
 /** Packages replace their files. One that was written in place may be damaged where a start does not look. */
 function isProvenByTrial({ kind, change, path }: ChangedInput, { needsReload }: ProofEvidence): boolean {
-  if (isUnitFile(path) && (needsReload || change === 'gone')) return false
+  if (needsReload && path.includes('/systemd/')) return false
   return change !== 'rewritten' || (kind !== 'library' && kind !== 'java')
 }
 

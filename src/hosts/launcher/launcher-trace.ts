@@ -43,7 +43,8 @@ const NO_CONFIG = '/dev/null/zookeeper.properties'
 
 const SHOWN_COMPLAINT_LINES = 2
 /** Reads PATH from standard input, and runs `java FLAGS -version`. The last line has the exit code. */
-const TRY_JAVA = 'read -r -d "" entry; export "$entry:$PATH"; cd /; "$0" "$@" -version 2>&1; echo "exit $?"'
+const TRY_JAVA =
+  'read -r -d "" entry; export "$entry:$PATH"; cd /; "$0" "$@" -XX:-UsePerfData -version 2>&1; echo "exit $?"'
 
 /** Finds out what the launcher would read and start if its files had these edits. */
 export async function traceLauncher(host: LauncherHost, edits: Texts): Promise<LauncherTrace> {

@@ -98,11 +98,7 @@ export function inputsOf(
       : [{ ...change, kind: entry.kind, path: posix.normalize(entry.path) }]
   })
   return {
-    changed: [
-      ...changed,
-      ...changedAccount(reader.detail('account'), process),
-      ...lostUnit(reader.detail('lost-unit')),
-    ],
+    changed: [...changed, ...changedAccount(reader.detail('account'), process)],
     hidden: entries.filter(({ status }) => status === 'denied').map(({ path }) => posix.normalize(path)),
   }
 }
@@ -175,11 +171,6 @@ function isRewrittenByServer({ path }: Entry, { change, changedMs }: Change, fil
   const areWrittenTogether = Math.abs(config.modifiedMs - dynamic.modifiedMs) <= SLACK_MS
   const isFromThatTime = changedMs <= dynamic.modifiedMs + SLACK_MS
   return [config.path, dynamic.path].includes(path) && areWrittenTogether && isFromThatTime
-}
-
-/** systemd keeps a service running after its unit has been deleted or masked. */
-function lostUnit(name: string): readonly ChangedInput[] {
-  return name === '' ? [] : [{ kind: 'launcher', path: `/etc/systemd/system/${name}`, change: 'gone', changedMs: 0 }]
 }
 
 /** `account` is "UID NAME" for the user of the server's unit. The uid is empty if that user is gone. */

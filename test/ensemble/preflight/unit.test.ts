@@ -4,9 +4,14 @@ import { dependencyFault } from '../../../src/ensemble/preflight/unit.ts'
 
 const UNIT = { name: 'zk.service', hasServer: true }
 
-const surveyOf = ({ unit = {}, ...fields } = {}) => ({ units: [{ ...UNIT, ...unit }], dataDir: { path: '/data' }, ...fields })
+const surveyOf = ({ unit = {}, ...fields } = {}) => ({
+  units: [{ ...UNIT, ...unit }],
+  dataDir: { path: '/data' },
+  ...fields,
+})
 
-test('a required unit that is missing is a fault', () => {
+test('a required unit that is missing is a fault, and so is the unit of the server', () => {
+  expect(dependencyFault(1, surveyOf({ units: [], lostUnit: 'zk.service' }))?.fault).toBe('config.rejected')
   expect(dependencyFault(1, surveyOf({ missingUnits: [] }))).toBeUndefined()
   expect(dependencyFault(1, surveyOf({ missingUnits: ['consul.service'] }))?.fault).toBe('config.rejected')
 })
