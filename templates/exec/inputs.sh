@@ -43,6 +43,9 @@ input_sources() {
 # The paths of a server in a container lead to other files here.
 shares_root() { awk '$5 == "/" { root[FILENAME] = $3 $4 } END { exit root[ARGV[1]] != root[ARGV[2]] }' /proc/self/mountinfo "$process/mountinfo"; }
 
+# The path $1 may lead to another Java now, through any number of links. A script in its place is judged by its times.
+is_other_java() { [ -n "$bin" ] && [ ! "$1" -ef "$process/exe" ] && [ "$(head -c 2 "$1")" != "#!" ]; }
+
 describe_inputs() (
   [ "$own_mounts" = "$its_mounts" ] || shares_root || exit 0
   inputs=$(input_sources | awk -v cwd="$cwd" "$inputs_awk")
@@ -53,8 +56,7 @@ describe_inputs() (
     path=/${entry#* /} status=present
     [ ! -h "$path" ] || links=$links$path$newline
     if [ -e "$path" ]; then set -- "$@" "$path"; else absence "$path"; fi
-    # The path of Java may lead to another program now, through any number of links.
-    case $status:$entry in "present:program input "*) [ -z "$bin" ] || [ "$path" -ef "$process/exe" ] || status=other ;; esac
+    case $status:$entry in "present:program input "*) ! is_other_java "$path" || status=other ;; esac
     printf "%s %s\n" $status "$entry"
   done
   section input-times; stat -L -c "%Z %Y %W %f %n" "$@"

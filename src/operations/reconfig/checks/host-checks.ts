@@ -75,8 +75,10 @@ function surveyServers(
       const { answer } = observed
       const executor = stays(id, memberships) ? executorFor(observed, after.lines.get(id), target) : undefined
       const survey = await surveyOf(observed, executor, signal)
+      // A joiner that has adopted the membership lacks its own entry, so it cannot start again until it has joined.
+      const isMember = memberships.before.servers.has(id)
       return {
-        ...(await probeIfChanged({ id, observed, survey }, target, { signal })),
+        ...(isMember && (await probeIfChanged({ id, observed, survey }, target, { signal }))),
         id,
         answer,
         observed,
