@@ -115,6 +115,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
       'quorum.auth.serverRequireSasl': true,
     },
     setUp: `echo 'QuorumServer { ${JAAS} user_zk="secret"; }; QuorumLearner { ${JAAS} username="zk" password="secret"; };' >/etc/jaas.conf
+      ${addFlag('-Dzookeeper.fips-mode=false')}
       ${addFlag('-Djava.security.auth.login.config=/etc/jaas.conf')}`,
     change: `sed -i /jaas.conf/d ${JAVA_ENV}`,
     cause: /JAAS|QuorumServer|login/i,
@@ -173,7 +174,7 @@ describeInFull('health says no, and a restart is refused', () => {
     let offset = 16
     for (let record = 0; record < 5; record++) offset += 13 + bytes.readInt32BE(offset + 8)
     await site.host(1).must(`dd if=/dev/zero of=${log} bs=1 seek=${offset} count=4096 conv=notrunc`)
-    await expectNo(site, /log\.1/)
+    await expectNo(site, /files reach only 0x5\b/)
     await witness.host.isolate(site.operator)
     expect(await restartServer(site.host(1), site.layout)).toBe(true)
     const { stdout } = await site.host(1).run('echo srvr | nc.openbsd 127.0.0.1 2181')
@@ -210,7 +211,7 @@ describeInFull('a start that would differ', () => {
     const pid = await pidOf(site)
     await site.host(1).must(addFlag('-XX:MaxRAMFraction=2'))
     const refusal = await site.zkops(`${roll} --execute`)
-    expect(refusal).toMatchObject({ exitCode: REFUSED, stderr: expect.stringContaining('MaxRAMFraction') })
+    expect(refusal).toMatchObject({ exitCode: REFUSED, stdout: expect.stringContaining('MaxRAMFraction') })
     expect(await pidOf(site)).toBe(pid)
   })
 
@@ -220,7 +221,7 @@ describeInFull('a start that would differ', () => {
     const change = '--jvm-flag -XX:MaxRAMPercentage=5 --accept downtime --execute'
     const { exitCode, stdout, stderr } = await site.zkops(`roll config ${change} ${targetOf(site)}`)
     expect(exitCode, stdout + stderr).toBe(REFUSED)
-    expect(stderr).toMatch(/MaxRAMPercentage.*(-Xmx|heap)/s)
+    expect(stdout).toMatch(/MaxRAMPercentage.*(-Xmx|heap)/s)
     expect(await pidOf(site)).toBe(pid)
   })
 
