@@ -23,6 +23,10 @@ const bash = (host: Host, script: string) => host.run('exec bash -c "$SCRIPT"', 
 /** Prints the id of the server's process. The host has its own process table. */
 export const serverPid = ({ user }: Layout): string => `pgrep -u ${user} -x java`
 
+/** Prints `/proc/PID/comm:NAME` for each process of the server's user. It works while ps or its library is damaged. */
+const processNames = ({ user }: Layout): string =>
+  `find /proc -maxdepth 1 -name '[0-9]*' -user ${user} -printf '%p/comm\\n' 2>/dev/null | xargs -r grep -Hs ''`
+
 /** Writes the first transactions, after which a server with an empty tree no longer counts as serving. */
 export async function writeFirstTransactions(host: Host): Promise<void> {
   const { exitCode } = await bash(host, useSession(0))
@@ -35,7 +39,7 @@ export async function stopServer(host: Host, layout: Layout): Promise<void> {
   await bash(
     host,
     `${stopUnit}
-    for pid in $(pgrep -u ${layout.user} -x 'java|zkServer.sh'); do
+    for pid in $(${processNames(layout)} | grep -E ':(java|zkServer.sh)$' | cut -d/ -f3); do
       kill -KILL $pid
       while [ -e /proc/$pid ]; do sleep 0.05; done
     done
@@ -47,7 +51,7 @@ export async function stopServer(host: Host, layout: Layout): Promise<void> {
 export async function startServer(host: Host, layout: Layout, start = layout.start): Promise<boolean> {
   await host.run(`exec timeout ${START_SECONDS} sh -c "$START"`, { env: { START: start } })
   // A login and the stand-in for the broker belong to the server's user too.
-  const isStarting = `ps -u ${layout.user} -o comm= | grep -qvxE 'sshd|sleep'`
+  const isStarting = `${processNames(layout)} | grep -qvE ':(sshd|sleep)$'`
   const hasCrashed = layout.unit === undefined ? 'false' : `(( $(systemctl show -P NRestarts ${layout.unit}) > 0 ))`
   const { exitCode } = await bash(
     host,
