@@ -94,9 +94,12 @@ function isModelled({ kind, path, change }: ChangedInput, evidence: ProofEvidenc
   const { config, survey } = next
   switch (kind) {
     case 'config':
+      // A standalone server needs no myid, but rejects one that is not a number.
+      if (path === survey.files.myid?.path) return change === 'gone' || /^\d+\s*$/.test(survey.files.myid.content)
       return !configuredKeys(config).some((key) => unknownClass(config, key, release)?.level === 'ERROR')
+    // The probes between members resolve the names, and a member without peers gets none.
     case 'names':
-      return change === 'replaced' || change === 'rewritten'
+      return (change === 'replaced' || change === 'rewritten') && config.ensemble.servers.size !== 1
     // An update of the operating system replaces its files.
     case 'system':
       return change === 'replaced'
@@ -120,13 +123,14 @@ const FLAGS_OR_COMMENT = /^\s*(#.*|(export +)?(\w*(FLAGS|OPTS|HEAP)|JAVA_HOME)=(
 
 const setsOnlyFlags = (text: string): boolean => text.split('\n').every((line) => FLAGS_OR_COMMENT.test(line))
 
-/** Whether the next Java has accepted every flag that is new. */
+/** Whether the next Java can vouch for every flag that comes or goes. */
 function acceptsFlags(evidence: ProofEvidence, next: NextStart): boolean {
   const { nextCommand } = evidence
   const changes = nextFlagChanges(evidence, next)
   if (changes === undefined || javaVerdictOf(evidence) === undefined || isObstacle(nextCommand)) return false
-  const newFlags = [...changes.added, ...changes.changed.map((change) => change.next!)]
-  const untried = newFlags.filter((flag) => harmlessFlags([flag]).length === 0 && !/^-Xms\d+[kmg]?$/i.test(flag))
+  const { added, changed, lost } = changes
+  const differingFlags = [...added, ...changed.map((change) => change.next!), ...lost.map(({ running }) => running)]
+  const untried = differingFlags.filter((flag) => harmlessFlags([flag]).length === 0 && !/^-Xms\d+[kmg]?$/i.test(flag))
   return !nextCommand!.isPartial && untried.length === 0
 }
 

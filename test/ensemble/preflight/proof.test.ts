@@ -10,12 +10,13 @@ const FAILED = { trial: { result: 'failed', error: 'no such jar' } }
 const ACCEPTED = { javaVerdict: { complaint: undefined } }
 
 /** `input` is "KIND CHANGE PATH". */
-function memberWith(input, { added = [], command = {}, setting, javaEnv, ...probes } = {}) {
+function memberWith(input, { added = [], command = {}, setting, javaEnv, myid, ...probes } = {}) {
   const member = { ...surveyedMember(), ...probes }
   const [kind, change, path] = input.split(' ')
   if (input !== '') member.survey.inputs.changed.push({ kind, change, path })
   Object.assign(member.nextCommand, command).flags.push(...added)
   if (setting !== undefined) append(member, setting)
+  if (myid !== undefined) member.survey.files.myid.content = myid
   if (javaEnv !== undefined) member.survey.launchers[0].content = javaEnv
   return member
 }
@@ -38,6 +39,9 @@ test.each([
   ['account replaced zk', {}, 'unknown'],
   ['config rewritten /conf/zoo.cfg', {}, 'modelled'],
   ['config rewritten /conf/zoo.cfg', { setting: 'serverCnxnFactory=NettyServerCnxnFactory' }, 'unknown'],
+  ['config rewritten /data/myid', {}, 'modelled'],
+  ['config rewritten /data/myid', { myid: '' }, 'unknown'],
+  [JAVA_ENV, { command: { ...ACCEPTED, flags: [] } }, 'unknown'],
   ['named replaced /conf/jaas', {}, 'modelled'],
   ['named replaced /conf/jmx.password', {}, 'unknown'],
   ['system replaced /lib/libc.so.6', {}, 'modelled'],
