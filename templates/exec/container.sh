@@ -3,7 +3,7 @@
 # src/hosts/survey/container-prelude.ts sets "container_args" and "container_user" for a stopped container.
 # shellcheck disable=SC2034,SC2154 # The other scripts use and set the variables.
 find_services() { servers=$(list_servers); }
-for name in service_configs select_services service_files describe_services describe_start may_be_one shares_base describe_unmounted describe_launch describe_inputs; do eval "$name() { :; }"; done
+for name in service_configs service_files describe_own_services describe_start may_be_one shares_base describe_unmounted describe_launch; do eval "$name() { :; }"; done
 
 # These take the place of host.sh. Only the link itself is examined, and only the limit of this script's own control group.
 stray_link() { case $(stat -c %u "$1") in 0 | "$(stat -L -c %u "$1")") ;; *) stat -c "%u$newline%n" "$1"; readlink -f "$1" ;; esac; }

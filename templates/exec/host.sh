@@ -86,6 +86,14 @@ missing_units() (
   done
 )
 
+# The arguments are the servers. Sets "started" to the configuration of "process", because "config" may be a copy.
+describe_own_services() {
+  started=$config
+  for server do [ "${server%% *}" != "$process" ] || started=${server#* }; done
+  select_services "$started" "$process"
+  describe_services
+}
+
 # Describes what the next start of "process" needs besides its configuration and its data.
 describe_launch() {
   describe_output "$written"
@@ -102,4 +110,5 @@ describe_launch() {
     look_up "$service" Requires
     section missing-units; missing_units "$fact_value"
   done
+  describe_inputs
 }

@@ -47,7 +47,7 @@ shares_root() { awk '$5 == "/" { root[FILENAME] = $3 $4 } END { exit root[ARGV[1
 is_other_java() { [ -n "$bin" ] && [ ! "$1" -ef "$process/exe" ] && [ "$(head -c 2 "$1")" != "#!" ]; }
 
 describe_inputs() (
-  [ "$own_mounts" = "$its_mounts" ] || shares_root || exit 0
+  shares_root || exit 0
   inputs=$(input_sources | awk -v cwd="$cwd" "$inputs_awk")
   IFS=$newline; set -f; set --
   links=""

@@ -195,20 +195,15 @@ else
   case $written in */version-2/log.*) used_logs=${written%%/version-2/log.*}; used_logs=${used_logs##*"$newline"}; used_logs=${used_logs#* } ;; esac
   section logs "$used_logs"
   section open; printf "%s\n" "$written"
-  describe_launch
-  read -r own_mounts _ </proc/self/mountinfo; read -r its_mounts _ <"$process/mountinfo"
-  [ -z "$own_mounts" ] || [ "$own_mounts" != "$its_mounts" ] || section namespace shared
+  read -r own _ </proc/self/mountinfo; read -r its _ <"$process/mountinfo"
+  [ -z "$own" ] || [ "$own" != "$its" ] || section namespace shared
   set -- "$process"/fd/*
   [ ! -h "$1" ] || section descriptors $#
 fi
 read -r _ kib _ </proc/meminfo
 section memory "$kib"; [ -z "$process" ] || memory_limits "$process"
 section mounts; sed "s/^\([^ ]* \)\{3\}\([^ ]*\) \([^ ]* r.\).* \(r.\)[^ ]*\$/\3 \4 \2/" "${process:-/proc/self}/mountinfo"
-# The configuration of the process counts, because "config" may be a copy.
-started=$config
-for server do [ "${server%% *}" != "$process" ] || started=${server#* }; done
-select_services "$started" "$process"
-section installation; describe_services
+section installation; describe_own_services "$@"
 
 conf=${config%/*}
 case $data in /* | "") ;; *) cwd=${cwd:-$(base_of "$config" "$data")} ;; esac
@@ -272,7 +267,7 @@ for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
 done
 case "|$seen|" in *"|$conf|"*) ;; *) describe "$conf" ;; esac
 
-[ -z "$process" ] || describe_inputs
+[ -z "$process" ] || describe_launch
 section installation
 if [ -z "$process" ] || [ -n "$thorough" ]; then describe_start "$started" "$process"; fi
 

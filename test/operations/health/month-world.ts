@@ -60,7 +60,7 @@ export function worldAt(episodes: readonly Episode[], minute: number): World {
   const memberOf = (id: number): MemberEdit => {
     if (!serving.includes(id)) return { answer: up.includes(id) ? { state: 'looking', zxid: null } : null }
     const uptime = (minute - starts.get(id)!) * MINUTE + 1000
-    const counters = { uptime, looking_count: 1, bytes_received_count: uptime }
+    const counters = { uptime, looking_count: 1, bytes_received_count: uptime, packets_received: uptime }
     return { metrics: { ...counters, open_file_descriptor_count: files(id), max_file_descriptor_count: 100 } }
   }
   const byUp = (...truths: Truth[]): Truth => truths[up.length]!
