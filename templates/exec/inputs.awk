@@ -2,7 +2,8 @@
 # "above" for a directory or link on the way to one. src/hosts/survey/inputs.ts describes the kinds.
 
 function add(kind, path) {
-  if (path == "" || path ~ /[*?$%]/ || path ~ /^\/(dev|proc|sys)\//) return
+  # Each reload of systemd generates the unit of an init script anew.
+  if (path == "" || path ~ /[*?$%]/ || path ~ /^\/(dev\/|proc\/|sys\/|run\/systemd\/generator)/) return
   if (path !~ /^\//) { if (cwd == "") return; path = cwd "/" path }
   sub(/\/+$/, "", path)
   if (path == "" || path in LISTED && kind != "program") return

@@ -31,7 +31,7 @@ input_sources() {
     each_fact print_required "$service RequiredFiles "
     case $service in *.service) printf "optional %s\n" "/etc/systemd/system/$service.d" ;; esac
   done
-  echo "names /etc/hosts"
+  printf "%s\n" "names /etc/hosts" "system /etc/passwd" "system /etc/group"
   IFS=$newline; set --
   for file in $launchers; do
     printf "optional %s\n" "$file"
@@ -57,6 +57,7 @@ describe_inputs() (
     [ ! -h "$path" ] || links=$links$path$newline
     if [ -e "$path" ]; then set -- "$@" "$path"; else absence "$path"; fi
     case $status:$entry in "present:program input "*) ! is_other_java "$path" || status=other ;; esac
+    case $status:$entry in "present:program input "* | "present:launcher input "*) [ -x "$path" ] || status=unrunnable ;; esac
     printf "%s %s\n" $status "$entry"
   done
   section input-times; stat -L -c "%Z %Y %W %f %n" "$@"

@@ -26,6 +26,8 @@ test.each([
   ['present library above /a', '200 150 50 41ed /a', undefined],
   ['present library above /a', '200 150 50 41c0 /a', 'replaced /a'],
   ['other program input /a', '50 50 50 81ed /a', 'replaced /a'],
+  ['unrunnable launcher input /a', '50 50 50 81ed /a', 'retouched /a'],
+  ['unrunnable launcher input /a', '50 50 50 81a4 /a', undefined],
   ['missing named input /a/b/c', '50 50 50 41ed /a', undefined],
   ['missing named input /a/b/c', '200 200 50 41ed /a', 'gone /a/b/c'],
   ['missing optional input /a/b', '200 200 50 41ed /a', 'maybe-gone /a/b'],

@@ -10,6 +10,7 @@ import { harmlessFlags } from '../../hosts/launcher/java-trial.ts'
 import { isObstacle } from '../../hosts/launcher/launcher.ts'
 import type { ChangedInput } from '../../hosts/survey/inputs.ts'
 import type { NextStart } from '../../hosts/survey/next-start.ts'
+import { untriedSettings } from '../../hosts/trial/unit-settings.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { type Answer, no, type Outcome, type Proof, unknown } from './answer.ts'
 import { type LauncherEvidence, nextFlagChanges } from './launcher.ts'
@@ -34,7 +35,10 @@ export function judgeStart(evidence: ProofEvidence, next: NextStart): Outcome {
   const isVouchedFor = trial?.result === 'started' ? isProvenByTrial : isModelled
   const unproven = changed.filter((input) => !isVouchedFor(input, evidence, next))
   if (unproven.length > 0) {
-    const why = `${changesText(unproven)}, and ${whyUntried(evidence)}`
+    const why = `${changesText(unproven)}, and ${whyUntried(
+      evidence,
+      unproven.flatMap((input) => untriedIn(input, next)),
+    )}`
     return {
       answer: 'unknown',
       why,
@@ -75,17 +79,26 @@ function changesText(inputs: readonly ChangedInput[]): string {
   return `${paths.slice(0, SHOWN_INPUTS).join(', ')}${more} ${gone.length > 0 ? `${is} gone` : `${has} changed`}`
 }
 
-function whyUntried({ trial, needsReload }: ProofEvidence): string {
+function whyUntried({ trial, needsReload }: ProofEvidence, unitSettings: readonly string[]): string {
   if (trial?.result === 'unknown') return trial.why
   if (trial === undefined) return 'no trial start can run there'
   if (needsReload) return 'a reboot would use other unit files than a restart: run "systemctl daemon-reload"'
+  if (unitSettings.length > 0) return `a trial start does not apply ${unitSettings.join(', ')}`
   return 'a server may use the rewritten part only after its start'
 }
 
 /** Packages replace their files. One that was written in place may be damaged where a start does not look. */
-function isProvenByTrial({ kind, change, path }: ChangedInput, { needsReload }: ProofEvidence): boolean {
-  if (needsReload && path.includes('/systemd/')) return false
+function isProvenByTrial(input: ChangedInput, { needsReload }: ProofEvidence, next: NextStart): boolean {
+  const { kind, change } = input
+  if (isUnitFile(input)) return !needsReload && untriedIn(input, next).length === 0
   return change !== 'rewritten' || (kind !== 'library' && kind !== 'java')
+}
+
+const isUnitFile = ({ path }: ChangedInput): boolean => path.includes('/systemd/')
+
+function untriedIn(input: ChangedInput, { survey }: NextStart): readonly string[] {
+  const file = survey.launchers.find(({ path }) => path === input.path)
+  return file !== undefined && isUnitFile(input) ? untriedSettings(file.content) : []
 }
 
 /** The models are the other checks of the preflight, and the member's own Java. */

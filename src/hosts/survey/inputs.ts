@@ -59,8 +59,8 @@ interface Times {
 }
 
 interface Entry {
-  /** `other` is a Java program that is not the running one. */
-  readonly status: 'present' | 'other' | 'missing' | 'denied'
+  /** `other` is a Java program that is not the running one. An `unrunnable` file may be no program at all. */
+  readonly status: 'present' | 'other' | 'unrunnable' | 'missing' | 'denied'
   readonly kind: InputKind
   readonly isAbove: boolean
   readonly path: string
@@ -139,6 +139,8 @@ function changeOf(entry: Entry, seen: Seen): Change | undefined {
   const times = seen.times.get(path)
   if (times === undefined) return undefined
   if (status === 'other') return { change: 'replaced', changedMs: times.changedMs }
+  // A mount with noexec changes no time.
+  if (status === 'unrunnable' && (times.mode & OTHERS_SEARCH) !== 0) return { change: 'retouched', changedMs: 0 }
   return seen.isNew(times.changedMs) ? changeOfNewer(entry, times, seen) : undefined
 }
 

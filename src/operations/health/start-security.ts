@@ -40,7 +40,8 @@ export async function checkSecurity(
       !!settingOf(member.config, `${prefix}keyStore.location`))
   const withNewClientStores = members.filter((member) => isDue(member, 'ssl.'))
   // Members verify each other, so one changed quorum store is checked against the stores of all.
-  const peers = servingMembers.some((member) => isDue(member, 'ssl.quorum.')) ? servingMembers : []
+  const areHandshakesDue = examinedMembers.some(({ usesTls }) => usesTls)
+  const peers = areHandshakesDue || servingMembers.some((member) => isDue(member, 'ssl.quorum.')) ? servingMembers : []
   const idsWithLogin = servingMembers.filter(({ config }) => config && jaasPath(config)).map(({ id }) => id)
   if (withNewClientStores.length + peers.length + idsWithLogin.length === 0) return []
 

@@ -11,7 +11,7 @@ import { hasEnsembleState } from '../../ensemble/votes.ts'
 import { bytesOf } from '../../hosts/survey/next-start.ts'
 import type { PreflightMember } from './preflight.ts'
 
-/** Returns the faults, each for the member that its peers cannot reach. */
+/** Returns the faults, each for the member that no peer reaches, or else for the one that fails to connect. */
 export async function pathAnswers(
   members: readonly PreflightMember[],
   overview: Overview,
@@ -41,7 +41,9 @@ export async function pathAnswers(
   if (pathMembers.length === 0) return []
 
   const { faults } = await probePaths(pathMembers, { needs: (_, to) => to.votes, timeoutMs: target.timeoutMs, signal })
-  return [...Map.groupBy(faults, ({ to }) => to)].map(([server, group]) => ({
+  const isCutOff = (id: number): boolean =>
+    serving.every((peer) => peer.id === id || faults.some(({ from, to }) => from === peer.id && to === id))
+  return [...Map.groupBy(faults, ({ from, to }) => (isCutOff(to) ? to : from))].map(([server, group]) => ({
     ...no(BLOCKED_PATH, faultsText(group), 'Check the paths with "zkops health network"'),
     question: 'paths',
     server,

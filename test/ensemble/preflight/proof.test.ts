@@ -62,6 +62,18 @@ test.each([
   if (outcome.answer !== 'yes') expect(outcome.inputs).toEqual([input.split(' ')[2]])
 })
 
+test.each([
+  ['Environment=A=1 \\\n  B=2\nLimitNOFILE=65536\nType=forking\n# LimitAS=1G', 'tried'],
+  ['LimitNOFILE=16', 'does not apply LimitNOFILE'],
+  ['Type=notify\nMemoryDenyWriteExecute=yes', 'does not apply Type, MemoryDenyWriteExecute'],
+])('a trial with the changed drop-in %j: %s', (text, expected) => {
+  const path = '/etc/systemd/system/zk.service.d/a.conf'
+  const member = memberWith(`launcher replaced ${path}`, STARTED)
+  member.survey.launchers.push({ path, status: 'read', content: `[Service]\n${text}\n` })
+  const { proof, why } = judge(member)
+  expect(proof ?? why).toContain(expected)
+})
+
 test('inputs that are hidden, or not compared, prove nothing and warn of nothing', () => {
   for (const inputs of [undefined, { changed: [], hidden: ['/lib'] }]) {
     const member = surveyedMember()

@@ -9,6 +9,7 @@ import { whileStopped } from '../../../support/advice.ts'
 import { allOf, configAndStartTime, memberNeed, onHost } from '../coverage.ts'
 import { whyUnreported } from '../gaps.ts'
 import { diffRemedy } from '../host-remedies.ts'
+import { cannotRestart } from '../restart-summary.ts'
 import { memberRule, type Rule } from '../rule.ts'
 import { isEditedSince } from '../view.ts'
 import { nextStart } from './preflight.ts'
@@ -67,11 +68,18 @@ export const NEXT_START_RULES: readonly Rule[] = [
         return !config?.dynamic || !isEditedSince(config, startedAtMs ?? Infinity)
       }),
     ),
-    *check(member, { local, nextStarts, knownProcess }) {
+    *check(member, view) {
+      const { local, nextStarts, knownProcess } = view
+      const apply = cannotRestart(member, view) ? () => 'Correct its next start before you restart it.' : applyFile
       const pending = nextStarts?.get(memberKey(member))?.pending ?? []
       if (pending.length > 0) {
         const severity = pending.every(isJavaUpdate) ? 'info' : 'warning'
-        yield { severity, message: `the next start changes ${pendingText(pending)}`, evidence: { pending } }
+        yield {
+          severity,
+          message: `the next start changes ${pendingText(pending)}`,
+          remedy: apply,
+          evidence: { pending },
+        }
       }
       const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
       if (config?.isDetached) {
@@ -92,7 +100,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
         severity: originalHash === undefined ? 'info' : 'warning',
         message:
           originalHash === undefined ? `${message}; its settings were not compared with the earlier ones` : message,
-        remedy: (commands) => diffRemedy(applyFile(commands), member, config.file),
+        remedy: (commands) => diffRemedy(apply(commands), member, config.file),
         evidence: { started, changed, file: config.file },
       }
     },
