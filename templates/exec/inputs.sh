@@ -31,7 +31,7 @@ input_sources() {
     each_fact print_required "$service RequiredFiles "
     case $service in *.service) printf "optional %s\n" "/etc/systemd/system/$service.d" ;; esac
   done
-  printf "%s\n" "names /etc/hosts" "system /etc/passwd" "system /etc/group"
+  printf "%s\n" "names /etc/hosts" "system /etc/passwd" "system /etc/group" "system /usr/bin"
   IFS=$newline; set --
   for file in $launchers; do
     printf "optional %s\n" "$file"
