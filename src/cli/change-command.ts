@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { changeText, planText } from '../render/common/plan.ts'
 import { printable, type Style } from '../render/common/style.ts'
-import { type Change, type ChangeResult, NOTHING_APPLIED, type PlanResult } from '../support/change.ts'
+import { type Change, type ChangeResult, NOTHING_APPLIED, type PlanResult, wouldChange } from '../support/change.ts'
 import type { ChosenTarget } from '../support/chosen-target.ts'
 import { type OutputFlags, ZkopsCommand } from './base-command.ts'
 import { ExitCode } from './exit-codes.ts'
@@ -54,7 +54,9 @@ export abstract class ChangeCommand extends ZkopsCommand {
     const result = await this.changeAsPlanned(change, flags, confirmation)
     // A result without `outcome` is only a plan. A check whose `ok` is null was inconclusive, and is not a failure.
     const hasFailed = 'outcome' in result && result.verified.some(({ ok }) => ok === false)
-    if (hasFailed && result.outcome === 'done') process.exitCode = ExitCode.Findings
+    if (!hasFailed || result.outcome !== 'done') return result
+    process.exitCode = ExitCode.Findings
+    if (this.jsonEnabled()) this.note(changeText(result, this.stderrTerminal.style).trimEnd(), 'error')
     return result
   }
 
@@ -71,17 +73,17 @@ export abstract class ChangeCommand extends ZkopsCommand {
     if (this.needsNamedServer && this.targets.changeAmbiguity !== undefined) throw this.targets.changeAmbiguity
     const change = await this.guarded(plannedChange, flags)
     const { plan, refused, findings } = change
-    const planResult: PlanResult = this.completed({ plan, refused, findings })
+    const planResult: PlanResult = this.completed({ plan, refused, findings, changed: false })
     this.print(this.planText(planResult))
     if (refused !== null) {
-      this.repeatIfUnread((errorStyle) => planText(planResult, errorStyle))
+      this.repeatIfUnread((errorStyle) => planText(planResult, errorStyle), true)
       this.suggestAccess(refused.code, refused.why)
       await this.suggestLogin(refused.code)
       process.exitCode = ExitCode.Refused
       return flags.execute ? { ...planResult, outcome: 'refused', ...NOTHING_APPLIED } : planResult
     }
 
-    if (flags['dry-run']) return planResult
+    if (flags['dry-run']) return { ...planResult, changed: wouldChange(change) }
     if (plan.steps.length === 0) return { ...planResult, outcome: 'nothing', ...NOTHING_APPLIED }
     if (!flags.execute && !(await this.confirm(confirmation))) {
       process.exitCode = ExitCode.Refused
@@ -92,10 +94,12 @@ export abstract class ChangeCommand extends ZkopsCommand {
     this.output.flush()
     const applied = this.completed(await change.apply())
     const hasStopped = applied.stopped !== undefined
-    const result: ChangeResult = { ...planResult, outcome: hasStopped ? 'stopped' : 'done', ...applied }
+    // A step that was begun may have had its effect.
+    const changed = !hasStopped || applied.stepsDone > 0 || applied.stopped!.step !== undefined
+    const result: ChangeResult = { ...planResult, changed, outcome: hasStopped ? 'stopped' : 'done', ...applied }
     process.exitCode = hasStopped ? ExitCode.Stopped : ExitCode.Ok
     this.print(this.resultText(result))
-    this.repeatIfUnread((errorStyle) => changeText(result, errorStyle))
+    this.repeatIfUnread((errorStyle) => changeText(result, errorStyle), hasStopped)
     return result
   }
 
@@ -137,10 +141,11 @@ export abstract class ChangeCommand extends ZkopsCommand {
     return changeText(result, this.stdoutTerminal.style)
   }
 
-  /** Repeats the outcome of a change and its undo command on stderr if stdout is closed. */
-  private repeatIfUnread(renderText: (style: Style) => string): void {
+  /** Repeats the outcome of a change and its undo command on stderr if stdout is closed, or has a failure as JSON. */
+  private repeatIfUnread(renderText: (style: Style) => string, isFailure: boolean): void {
     this.output.flush()
-    if (this.isOutputClosed) this.note(renderText(this.stderrTerminal.style).trimEnd(), 'error')
+    const isUnread = this.isOutputClosed || (isFailure && this.jsonEnabled())
+    if (isUnread) this.note(renderText(this.stderrTerminal.style).trimEnd(), 'error')
   }
 
   private async confirm(confirmation: string | null): Promise<boolean> {

@@ -111,12 +111,19 @@ export interface Stopped {
   readonly step?: Count
 }
 
-/** `--dry-run --json`. */
-export interface PlanResult {
+export interface JudgedPlan {
   readonly plan: Plan
   readonly refused: Refusal | null
   readonly findings: readonly Finding[]
 }
+
+/** `--dry-run --json`. */
+export interface PlanResult extends JudgedPlan {
+  /** @description Whether anything was changed. In a dry run, whether anything would be. */
+  readonly changed: boolean
+}
+
+export const wouldChange = ({ plan, refused }: JudgedPlan): boolean => refused === null && plan.steps.length > 0
 
 /** `--execute --json`. */
 export interface ChangeResult extends PlanResult, Applied {
@@ -124,7 +131,7 @@ export interface ChangeResult extends PlanResult, Applied {
 }
 
 /** A plan that can be applied. A plan without steps has nothing to do. */
-export interface Change extends PlanResult {
+export interface Change extends JudgedPlan {
   /** Throws `stopped.*` if it stops in a safe, resumable state, and `refused.*` if the plan is out of date. */
   apply(): Promise<Applied>
 }

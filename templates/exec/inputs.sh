@@ -21,7 +21,10 @@ input_sources() {
   for program in ps grep sed awk; do LD_TRACE_LOADED_OBJECTS=1 $program </dev/null; done | sed -n "s|.* => \(/[^ ]*\)/\([^ ]*\) .*|system \1/\2\\${newline}system \1|p"
   printf "config %s\n" "$config" "$dynamic" "${data:+$data/myid}"
   sed "s/^/setting /" "$config"
-  for service in $own; do
+  for service in $service_names; do
+    # A service whose script is gone is no longer known to be the server's own, but still has its process.
+    look_up "$service" server
+    case "$own " in *" $service "*) ;; *) case $service:/proc/$fact_value in *zookeeper*:"$process") ;; *) continue ;; esac ;; esac
     look_up "$service" launcher; printf "script %s\n" "$fact_value"
     look_up "$service" ExecStart; printf "script %s\n" "${fact_value%% *}"
     look_up "$service" ExecStartPre; fact_value=${fact_value#*path=}; printf "script %s\n" "${fact_value%% *}"

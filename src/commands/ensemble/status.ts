@@ -1,12 +1,14 @@
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode, exitCodeOfMembers } from '../../cli/exit-codes.ts'
-import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
+import { defaultDuration, duration, interval, textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, type LiveFlags } from '../../cli/flags/live.ts'
 import { hasScreen } from '../../cli/terminal/screen.ts'
 import { hasTargetFlag } from '../../config/inventory/target.ts'
 import { type EnsembleStatus, ensembleStatus, watchStatus } from '../../operations/ensemble/status.ts'
+import { awaitWhole } from '../../operations/ensemble/wait.ts'
 import { jsonLine } from '../../render/common/json.ts'
+import { printable } from '../../render/common/style.ts'
 import { ensembleStatusText } from '../../render/ensemble/status.ts'
 import { versionsText } from '../../render/ensemble/versions.ts'
 import { ignoreKinds, ZkopsError } from '../../support/errors.ts'
@@ -31,6 +33,10 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
   static override flags = {
     ...LIVE,
     watch: Flags.boolean({ char: 'w', summary: 'Poll until interrupted.' }),
+    wait: duration({
+      summary: 'Wait this long for one leader and all members in sync. Exits with 0 as soon as that is so.',
+      exclusive: ['watch', 'versions'],
+    }),
     interval: interval({ summary: 'Polling interval.', ...defaultDuration('2s') }),
     format: textOrJsonl('Output format; jsonl prints one line per sample.'),
     versions: Flags.boolean({ summary: 'Print only the versions of zkops and of each server.', exclusive: ['watch'] }),
@@ -40,6 +46,7 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
     const { flags } = await this.parse(EnsembleStatusCommand)
     if (flags.versions && !this.jsonEnabled()) return this.showVersions(flags)
     const live = await this.target(flags, 'ports')
+    if (flags.wait !== undefined) return this.showWait(await awaitWhole(live, flags.wait, this.signal), flags.format)
     if (!flags.watch) {
       const status = await ensembleStatus(live, this.signal)
       this.show(status, flags.format)
@@ -58,6 +65,17 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
       this.output.flush()
     }
     return undefined
+  }
+
+  /** A whole ensemble is a success whatever its findings, such as the restart that was waited for. */
+  private showWait(status: EnsembleStatus, format: 'text' | 'jsonl'): EnsembleStatus {
+    this.show(status, format)
+    if (status.missing!.length === 0) return status
+    this.output.flush()
+    this.note(`not ready in time: ${printable(status.missing!.join('; '))}`, 'error')
+    process.exitCode = Math.max(ExitCode.Findings, exitCodeOfMembers(status))
+    this.exitAfterOutput()
+    return status
   }
 
   /** This also tests the installation, so it needs a server only if a flag names one. */

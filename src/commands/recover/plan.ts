@@ -6,7 +6,7 @@ import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
 import { prepareRecovery } from '../../operations/recover/recover.ts'
 import { planText } from '../../render/common/plan.ts'
 import { stepsText } from '../../render/config/steps.ts'
-import type { PlanResult } from '../../support/change.ts'
+import { type PlanResult, wouldChange } from '../../support/change.ts'
 
 export default class RecoverPlan extends ZkopsCommand {
   static override summary = 'Plan recovery from permanent quorum loss and report data loss.'
@@ -48,6 +48,6 @@ export default class RecoverPlan extends ZkopsCommand {
     )
     this.print(stepsText('Next steps after recover apply', this.completed({ next }).next))
     if (refused !== null) process.exitCode = ExitCode.Refused
-    return { plan, refused, findings, next }
+    return { plan, refused, findings, changed: wouldChange(change), next }
   }
 }

@@ -20,6 +20,10 @@ export default class RollRestart extends OnlineChangeCommand {
   static override related = ['roll config', 'roll upgrade', 'roll status', 'roll resume', 'maintenance start']
   static override flags = {
     ...ROLL,
+    'if-pending': Flags.boolean({
+      summary: 'Restart only the members that do not serve, or whose files, flags, Java or release have changed.',
+      helpGroup: 'ROLL',
+    }),
     here: Flags.boolean({
       summary: 'Restart only the member on this host, or at the address.',
       exclusive: ['member'],
@@ -31,6 +35,8 @@ export default class RollRestart extends OnlineChangeCommand {
     const { flags } = await this.parse(RollRestart)
     const options = await rollOptions(flags, this.targets)
     const servers = flags.here ? [await memberHere(options.live.target, this.targets)] : options.servers
-    return this.applyPrepared({ change: await prepareRoll({ ...options, servers }, this.context, restartKind) }, flags)
+    const isQuestion = flags['dry-run'] && servers?.length === 1
+    const roll = { ...options, servers, isQuestion, ifPending: flags['if-pending'] }
+    return this.applyPrepared({ change: await prepareRoll(roll, this.context, restartKind) }, flags)
   }
 }

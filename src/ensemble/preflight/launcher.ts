@@ -3,6 +3,7 @@
 import { redactJvmFlag } from '../../config/disclosure.ts'
 import { type FlagChange, type FlagChanges, flagChanges } from '../../hosts/launcher/flag-changes.ts'
 import { isObstacle } from '../../hosts/launcher/launcher.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { isAfterStart, type NextStart } from '../../hosts/survey/next-start.ts'
 import type { StartProbes } from '../../hosts/trial/examine.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
@@ -31,6 +32,14 @@ function fatalFlagFault(id: number, { survey, config }: NextStart): Outcome | un
   if (fatalFlag === undefined) return undefined
   const problem = `Java would not start on server ${id}: ${fatalFlag.file}:${fatalFlag.line}: ${fatalFlag.message}`
   return no('config.jvm-flag-invalid', problem, 'Correct the flag')
+}
+
+const FLAGS_OR_COMMENT = /^\s*(#.*|(export +)?(\w*(FLAGS|OPTS|HEAP)|JAVA_HOME)=("[^"`]*"|'[^']*'|[^\s"'`;]*)\s*)?$/
+
+/** Whether a file of the launcher sets nothing but JVM flags and the Java to use. */
+export function isFileOfFlags({ launchers }: Survey, path: string): boolean {
+  const file = launchers.find((launcher) => launcher.path === path && launcher.status === 'read')
+  return file?.content.split('\n').every((line) => FLAGS_OR_COMMENT.test(line)) === true
 }
 
 /** Undefined unless both command lines are known. */

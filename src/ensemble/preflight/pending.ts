@@ -4,9 +4,11 @@ import { redactJvmFlag } from '../../config/disclosure.ts'
 import { flagName } from '../../config/launcher/flag-name.ts'
 import { MAX_HEAP } from '../../hosts/launcher/flags.ts'
 import { isObstacle } from '../../hosts/launcher/launcher.ts'
+import type { ChangedInput, InputKind } from '../../hosts/survey/inputs.ts'
 import type { NextStart } from '../../hosts/survey/next-start.ts'
+import type { StartProbes } from '../../hosts/trial/examine.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
-import { type LauncherEvidence, nextFlagChanges } from './launcher.ts'
+import { isFileOfFlags, type LauncherEvidence, nextFlagChanges } from './launcher.ts'
 
 export interface PendingChange {
   /** @description heap, flag, Java, release, or the key of a setting. */
@@ -17,6 +19,10 @@ export interface PendingChange {
 }
 
 const SERVER_JAR = /\/zookeeper-(\d+\.\d+\.\d+)\.jar/
+
+/** The release on the class path of the next start, if its launcher names the jars. */
+export const nextVersionOf = ({ nextCommand }: StartProbes): string | undefined =>
+  isObstacle(nextCommand) ? undefined : SERVER_JAR.exec(nextCommand?.flags.join(' ') ?? '')?.[1]
 
 /** The changes of the heap, the other flags, Java and the release. */
 export function pendingLaunch(
@@ -30,7 +36,7 @@ export function pendingLaunch(
     {
       subject: 'release',
       running: /^[\d.]+/.exec(answer?.version ?? '')?.[0],
-      next: SERVER_JAR.exec(nextCommand.flags.join(' '))?.[1],
+      next: nextVersionOf(evidence),
     },
   ].filter((change): change is typeof change & PendingChange => !!change.running && !!change.next)
 
@@ -45,6 +51,33 @@ export function pendingLaunch(
       next: flag.next === undefined ? null : redactJvmFlag(flag.next),
     })),
   ]
+}
+
+/** The kinds of input whose content shapes the running server. */
+const LOADED: readonly InputKind[] = [
+  'program',
+  'java',
+  'library',
+  'launcher',
+  'optional',
+  'config',
+  'named',
+  'account',
+]
+
+/**
+ * The inputs that may have a content which the running server has not loaded. Their earlier content is unknown, except
+ * that the command line shows the whole effect of a file of flags.
+ */
+export function newInputs(evidence: LauncherEvidence, next: NextStart): readonly ChangedInput[] {
+  const { survey } = next
+  const { nextCommand } = evidence
+  const knowsFlags =
+    nextFlagChanges(evidence, next) !== undefined && !isObstacle(nextCommand) && !nextCommand!.isPartial
+  return (survey.inputs?.changed ?? []).filter(({ kind, change, path }) => {
+    const isCompared = knowsFlags && isFileOfFlags(survey, path)
+    return LOADED.includes(kind) && change !== 'retouched' && change !== 'maybe-gone' && !isCompared
+  })
 }
 
 const lineOf = (javaVersion: string | null): string | undefined => /^(?:1\.)?(\d+)/.exec(javaVersion ?? '')?.[1]

@@ -13,7 +13,7 @@ import type { NextStart } from '../../hosts/survey/next-start.ts'
 import { untriedSettings } from '../../hosts/trial/unit-settings.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { type Answer, no, type Outcome, type Proof, unknown } from './answer.ts'
-import { type LauncherEvidence, nextFlagChanges } from './launcher.ts'
+import { isFileOfFlags, type LauncherEvidence, nextFlagChanges } from './launcher.ts'
 import { passwordFiles, securityFiles } from './start-files.ts'
 
 export interface ProofEvidence extends LauncherEvidence {
@@ -121,20 +121,14 @@ function isModelled({ kind, path, change }: ChangedInput, evidence: ProofEvidenc
     case 'program':
     case 'java':
       return isJavaReplaced(survey.inputs!.changed) && acceptsFlags(evidence, next)
-    default: {
-      const file = survey.launchers.find((launcher) => launcher.path === path && launcher.status === 'read')
-      return change !== 'gone' && file !== undefined && setsOnlyFlags(file.content) && acceptsFlags(evidence, next)
-    }
+    default:
+      return change !== 'gone' && isFileOfFlags(survey, path) && acceptsFlags(evidence, next)
   }
 }
 
 /** `java -version` vouches for an installation as a whole, and not for one file of it. */
 const isJavaReplaced = (changed: readonly ChangedInput[]): boolean =>
   changed.some(({ kind, change }) => kind === 'program' && change === 'replaced')
-
-const FLAGS_OR_COMMENT = /^\s*(#.*|(export +)?(\w*(FLAGS|OPTS|HEAP)|JAVA_HOME)=("[^"`]*"|'[^']*'|[^\s"'`;]*)\s*)?$/
-
-const setsOnlyFlags = (text: string): boolean => text.split('\n').every((line) => FLAGS_OR_COMMENT.test(line))
 
 /** Whether the next Java can vouch for every flag that comes or goes. */
 function acceptsFlags(evidence: ProofEvidence, next: NextStart): boolean {

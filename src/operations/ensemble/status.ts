@@ -74,6 +74,8 @@ export interface EnsembleStatus extends EnsembleSample, VoterSummary {
   readonly hasQuorum: boolean
   readonly configVersion: bigint | null
   readonly members: readonly StatusRow[]
+  /** @description With --wait: what still keeps the ensemble from being whole. */
+  readonly missing?: readonly string[]
   readonly findings: readonly Finding[]
 }
 

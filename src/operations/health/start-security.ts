@@ -51,8 +51,10 @@ export async function checkSecurity(
   const failedFor = (question: Question, ids: readonly number[]) => (error: unknown) =>
     ids.map((id) => failedCheck(question, id, error, signal))
   const quorumAnswers = judgeStoresOnDisk(peers, signal).then(({ faults }) =>
-    faults.map(({ member: server, message, remedy = 'Correct the stores' }): Answer => {
-      return { ...no('quorum-tls', message, remedy), question: 'quorum-tls', server }
+    faults.map(({ member: server, peers: lost, message, remedy = 'Correct the stores' }): Answer => {
+      // Both ends of a failed handshake have a fault, but a member rejoins if it still reaches a majority.
+      const starts = 2 * (peers.length - lost.length) > peers.length
+      return { ...no('quorum-tls', message, remedy), starts, question: 'quorum-tls', server }
     }),
   )
   const peerIds = peers.map(({ id }) => id)

@@ -135,7 +135,7 @@ async function holdThenChange(
   const notes = firstHold.plan.steps
     .slice(0, holdResult.stepsDone)
     .map((step) => `done first: ${step.action} ${step.target}`)
-  const resultWithNotes = { ...result, plan: withNotes(result.plan, notes) }
+  const resultWithNotes = { ...result, changed: true, plan: withNotes(result.plan, notes) }
   return wasApplied(resultWithNotes)
     ? { ...resultWithNotes, verified: [...resultWithNotes.verified, ...checks] }
     : resultWithNotes

@@ -61,7 +61,7 @@ export async function checkedChange(
   const { refused, outage } = judgement
   if (refused !== null) return refusedChange(plan, await rootCause(refused, roll), findings)
 
-  requireCommands(steps, roll)
+  if (!roll.isQuestion) requireCommands(steps, roll)
   const ports = await judgeClientPorts(ids, surveys, roll)
   const lateRefusal = ports.refused ?? secrets.refused
   if (lateRefusal !== null) return refusedChange(plan, lateRefusal, findings)

@@ -5,7 +5,7 @@ import { configText } from '../../change/restart/config-text.ts'
 import { inRestartOrder } from '../../change/restart/order.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
 import { closingText, type Protection, reopeningText } from '../../change/secrets/protection.ts'
-import { type MemberAction, type MemberActions, restartActions } from '../../ensemble/member-actions.ts'
+import { type MemberAction, restartActions } from '../../ensemble/member-actions.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { LOSES_NOTHING, makePlan, type PlanStep } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -55,10 +55,10 @@ export function planSteps(steps: readonly RollStep[], roll: Unplanned): readonly
 
 /** The plan step quotes its commands verbatim. */
 function describeStep({ phase, id }: RollStep, roll: Unplanned): Omit<PlanStep, 'n'> {
-  const { kind, actions, members, observer, pathChanges } = roll
+  const { kind, members, observer, pathChanges } = roll
   const { verb, detail, actions: phaseActions } = kind.phases[phase]!
   const member = members.find((candidate) => candidate.id === id)!
-  const commands = (phaseActions?.(member) ?? restartCommandsToShow(member, actions)).map(({ text }) => text)
+  const commands = (phaseActions?.(member) ?? restartCommandsToShow(member, roll)).map(({ text }) => text)
   const parts: string[] = []
   // The role explains the restart order. It is shown only in the first phase, because later leaders are not known yet.
   if (phase === 0) parts.push(member.ready ? roleText(member, observer.first) : `${member.state}, so first`)
@@ -81,9 +81,12 @@ function pathChangeTexts(id: number, { closing, reopening }: PathChanges): reado
  * `doubt` is the reason why a host supplies no commands. The fault behind it may have a refusal of its own, which
  * should be reported first, so the commands are shown as "unknown" here instead of throwing.
  */
-function restartCommandsToShow(member: RollMember, actions: MemberActions): readonly Pick<MemberAction, 'text'>[] {
+function restartCommandsToShow(
+  member: RollMember,
+  { actions, isQuestion }: Unplanned,
+): readonly Pick<MemberAction, 'text'>[] {
   const supervisor = actions.supervisor(actionMember(member))
-  if (supervisor.doubt === undefined) return actions.restart(actionMember(member))
+  if (supervisor.doubt === undefined && !isQuestion) return actions.restart(actionMember(member))
   return restartActions(supervisor) ?? [{ text: 'unknown' }]
 }
 

@@ -13,15 +13,17 @@ import { targetName } from '../../ensemble/observe-target.ts'
 import { isCutOff, noAnswerError } from '../../ensemble/outage.ts'
 import type { Rollout } from '../../ensemble/preflight/rollout.ts'
 import { verifyExecutors } from '../../ensemble/verify-executors.ts'
-import { type Change, refusal } from '../../support/change.ts'
+import { type Change, idleChange, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { checkedChange } from './checked-change.ts'
 import { execThatApplies } from './containers/recreate.ts'
 import { defaultWaitMs, envOf } from './env.ts'
+import { pendingMembers } from './if-pending.ts'
 import { surveyMembers } from './members/member-facts.ts'
 import { pendingRollout } from './members/server-lists.ts'
+import { rollPlan } from './plan.ts'
 import type { RollEnv, RollKind, RollKindOf, RollOptions, Unplanned } from './work.ts'
 
 /** The default pause between two members, in multiples of syncLimit. */
@@ -40,15 +42,18 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
   requireAnswer(view, found.target, options)
 
   const { waitMs, bootMs, settleMs } = durationsOf(view, found.target, options)
-  const members = selectMembers(view, options.servers)
+  const selected = selectMembers(view, options.servers)
   const { exec, to, accept = [], rollback = true } = options
-  const env = await envOf({ found, observer, members, waitMs, accept, exec, to, ...context })
-  const ids = members.map(({ id }) => id)
-  const [executors, surveys] = await Promise.all([checkExecutors(members, env), surveyMembers(view, ids, env)])
+  const env = await envOf({ found, observer, members: selected, waitMs, accept, exec, to, ...context })
+  const ids = selected.map(({ id }) => id)
+  const [executors, surveys] = await Promise.all([checkExecutors(selected, env), surveyMembers(view, ids, env)])
   const kind = await kindOf(env).catch((error) => refusedKindOrThrow(error, options))
 
-  const roll = { ...env, settleMs, bootMs, rollback, kind }
+  const { members, refused } = options.ifPending ? await pendingMembers(surveys, env) : { members: selected }
+  const roll = { ...env, members, settleMs, bootMs, rollback, kind, isQuestion: options.isQuestion }
   const pending = pendingRollout(view, surveys, env)
+  const isIdle = members.length === 0 && pending.rollout === undefined
+  if (options.ifPending && (refused || isIdle)) return withoutRestarts(roll, executors.refused ?? refused)
   // Only a plain restart covers every member, so other kinds are refused while a server list is pending.
   if (pending.rollout === undefined || kind.kind !== 'roll restart') {
     const change = await checkedChange(roll, executors, surveys, pending)
@@ -57,13 +62,27 @@ export async function prepareRoll(options: RollOptions, context: TaskContext, ki
     return recreate === undefined ? change : prepareRoll({ ...options, exec: recreate }, context, kindOf)
   }
 
-  const rolloutRoll = withRollout(roll, pending.rollout, options.servers)
+  // A leader that leaves has nothing pending, but must hand over.
+  const { servers: staying } = pending.rollout.to
+  const dueIds = ids.filter((id) => members.some((member) => member.id === id) || !staying.has(BigInt(id)))
+  const joiningIds = pending.rollout.order.filter((id) => !view.members.some((member) => member.id === id))
+  const rolloutRoll = withRollout(
+    roll,
+    pending.rollout,
+    options.ifPending ? [...dueIds, ...joiningIds] : options.servers,
+  )
   const rolloutIds = rolloutRoll.members.map(({ id }) => id)
   const [rolloutExecutors, allSurveys] = await Promise.all([
     checkExecutors(rolloutRoll.members, rolloutRoll),
     surveyMembers(view, rolloutIds, rolloutRoll),
   ])
   return checkedChange(rolloutRoll, rolloutExecutors, allSurveys, pending)
+}
+
+/** The gates of a restart do not concern a roll that has none. */
+function withoutRestarts(roll: Unplanned, refused: Refusal | null | undefined): Change {
+  const plan = rollPlan([], [], roll)
+  return refused ? refusedChange(plan, refused, roll.found.findings) : idleChange(plan, roll.found.findings)
 }
 
 /** Throws `server.refused` if no member responds. */

@@ -19,6 +19,10 @@ export interface RollOptions {
   readonly live: FoundTarget
   /** The ids to restart, or undefined for all members. */
   readonly servers: readonly number[] | undefined
+  /** Of those, only the members whose next start differs from their running process. */
+  readonly ifPending?: boolean | undefined
+  /** The plan only answers whether the members may stop, so it needs no command that restarts them. */
+  readonly isQuestion?: boolean | undefined
   /** A local shell command that restarts a member. */
   readonly exec: string | undefined
   /** The pause between two members (default: twice the syncLimit). */
@@ -192,6 +196,7 @@ export interface RollWork extends RollEnv, RestartWork {
   readonly exec: string | undefined
   readonly to: string | undefined
   readonly rollback: boolean
+  readonly isQuestion?: RollOptions['isQuestion']
   readonly pathChanges?: PathChanges | undefined
   readonly resumed: RollJournal | null
   /** The baselines that earlier attempts recorded, by step number. */

@@ -1,7 +1,7 @@
 /* The text of a plan and its result. */
 
 import { hex64 } from '../../support/bigint.ts'
-import type { ChangeResult, Plan, PlanResult, Refusal } from '../../support/change.ts'
+import type { ChangeResult, JudgedPlan, Plan, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { clausesOf, NOTHING_TO_UNDO, PASSED_NOTE, statesLimit, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
@@ -16,7 +16,7 @@ import { printable, type Style } from './style.ts'
 const LOSSLESS_KIND = /^(roll|reconfig|config|znode) /
 
 /** Formats a plan's steps, data loss and undo command, or the reason for its refusal. */
-export function planText({ plan, refused, findings }: PlanResult, style: Style, target?: string): string {
+export function planText({ plan, refused, findings }: JudgedPlan, style: Style, target?: string): string {
   const hideCheckLabels = (text: string): string =>
     plan.kind.startsWith('reconfig ') ? withoutLabels(text, style) : text
   const countedFindings = style.verbose ? [] : findings.filter(isSetupFinding)

@@ -60,8 +60,11 @@ function subjectsText(uncheckedRules: readonly RuleCheck[]): string {
 }
 
 /** At most one line. */
-export function notCheckedSummary({ checks, findings, toCheckMore }: HealthResult): readonly string[] {
+export function notCheckedSummary({ checks, findings, toCheckMore, restart }: HealthResult): readonly string[] {
+  const isRestartDecided = restart?.members.every(({ answer }) => answer !== 'unknown')
   const uncheckedRules = checks.filter(({ code, status }) => {
+    // The restart has a line of its own.
+    if (code === 'health.next-start' && isRestartDecided) return false
     const ruleFindings = findings.filter((finding) => finding.code === code)
     if (ruleFindings.some(isSetupLimit)) return true
     return status === 'unknown' && ruleFindings.every(({ severity }) => severity === 'info')

@@ -1,7 +1,7 @@
 /* The plan and the result of a change to one znode, in at most five lines unless its diff or its notes need more. */
 
 import type { ValueDiff } from '../../operations/znode/change/value-diff.ts'
-import type { ChangeResult, PlanResult } from '../../support/change.ts'
+import type { ChangeResult, JudgedPlan, PlanResult } from '../../support/change.ts'
 import { UNDO_LIMITS } from '../../support/plan-phrases.ts'
 import { findingsText } from '../common/findings.ts'
 import { changeText } from '../common/plan.ts'
@@ -15,7 +15,7 @@ const ROUTINE_NOTES: readonly string[] = Object.values(UNDO_LIMITS)
 const TITLE_WIDTH = 160
 
 /** Whether the plan writes one znode, with its missing parents, and loses nothing. */
-export function isSmallChange({ plan, refused }: PlanResult, details: ZnodeChangeDetails, style: Style): boolean {
+export function isSmallChange({ plan, refused }: JudgedPlan, details: ZnodeChangeDetails, style: Style): boolean {
   if (style.verbose || refused !== null || !SMALL_KINDS.includes(plan.kind)) return false
   const isOneZnode = details.changes.length === 1 || plan.kind === 'znode create'
   const mayLose = hasCountedLoss(plan.loses) || plan.loses.uncounted !== undefined

@@ -173,7 +173,8 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.unknown-fact': {
     summary: 'The change depends on a fact that zkops could not determine.',
-    cause: 'The files do not settle the dataDir, the dataLogDir, the release or the role of the server.',
+    cause:
+      'The files do not settle the dataDir, the dataLogDir, the release or the role of the server. Or --if-pending cannot see what a member has started with.',
     remedy: 'Supply the fact with the flag that the refusal names. See "zkops help volumes".',
   },
   'refused.unproven': {

@@ -16,6 +16,8 @@ import { nextStart } from './preflight.ts'
 
 const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak, or restore the previous file.`
 
+const CORRECT_FIRST = 'Correct its next start before you restart it.'
+
 const PROPOSAL_GRACE_MS = 5 * 60_000
 
 export const NEXT_START_RULES: readonly Rule[] = [
@@ -32,7 +34,8 @@ export const NEXT_START_RULES: readonly Rule[] = [
       onHost(({ config }) => config !== null),
       memberNeed(whyUnreported, ({ answer }) => (answer?.settings.size ?? 0) > 0),
     ),
-    *check(member, { local, membership }) {
+    *check(member, view) {
+      const { local, membership } = view
       const {
         file = '',
         dynamic = false,
@@ -49,7 +52,8 @@ export const NEXT_START_RULES: readonly Rule[] = [
         ({ key, runs, says }) => `${key} (running ${runs ?? 'unset'}, file ${says ?? 'unset'})`,
       )
       const message = `the running settings differ from the configuration file: ${descriptions.join(', ')}`
-      yield { severity: 'warning', message, evidence: { file, differences } }
+      const remedy = cannotRestart(member, view) ? CORRECT_FIRST : undefined
+      yield { severity: 'warning', message, remedy, evidence: { file, differences } }
     },
   }),
   memberRule({
@@ -70,7 +74,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     ),
     *check(member, view) {
       const { local, nextStarts, knownProcess } = view
-      const apply = cannotRestart(member, view) ? () => 'Correct its next start before you restart it.' : applyFile
+      const apply = cannotRestart(member, view) ? () => CORRECT_FIRST : applyFile
       const pending = nextStarts?.get(memberKey(member))?.pending ?? []
       if (pending.length > 0) {
         const severity = pending.every(isJavaUpdate) ? 'info' : 'warning'

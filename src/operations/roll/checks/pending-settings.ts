@@ -45,7 +45,7 @@ interface AffectedMember {
 }
 
 /** Returns undefined if nothing is pending, if the member is not serving, or if its next start is unknown. */
-async function pendingOnMember(
+export async function pendingOnMember(
   member: RollMember,
   surveys: Surveys,
   env: RollEnv,

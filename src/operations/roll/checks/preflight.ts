@@ -5,9 +5,10 @@ import { nextList, runningList, votesIn } from '../../../change/restart/rollout.
 import { rollAccess } from '../../../change/restart/sessions.ts'
 import type { RollMember, RollView } from '../../../change/restart/view.ts'
 import { withCurrentMembership } from '../../../config/file-membership.ts'
+import { nearestRelease } from '../../../config/release.ts'
 import { type Answer, firstRefusal, no } from '../../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
-import { type PendingChange, pendingLaunch } from '../../../ensemble/preflight/pending.ts'
+import { nextVersionOf, type PendingChange, pendingLaunch } from '../../../ensemble/preflight/pending.ts'
 import { passwordFiles, securityFiles } from '../../../ensemble/preflight/start-files.ts'
 import { isServing } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { Texts } from '../../../hosts/launcher/launcher.ts'
@@ -47,7 +48,9 @@ export async function rollPreflight(
       const member = view.members[i]!
       const planned = plannedFiles(plannedMember, member, steps, kind)
       const probes = ids.includes(member.id) ? await startProbesFor(member, plannedMember.survey, roll, planned) : {}
-      return withNewFilesSurveyed({ ...plannedMember, ...probes, isPlanned: planned.size > 0 }, member, roll)
+      // Another release may have been installed since the start.
+      const release = kind.release ?? nearestRelease(nextVersionOf(probes) ?? '') ?? plannedMember.release
+      return withNewFilesSurveyed({ ...plannedMember, ...probes, release, isPlanned: planned.size > 0 }, member, roll)
     }),
   )
   const hasLeader = surveyedMembers.some(({ answer }) => answer?.state === 'leading')
