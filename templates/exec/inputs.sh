@@ -34,7 +34,10 @@ input_sources() {
     each_fact print_required "$service RequiredFiles "
     case $service in *.service) printf "optional %s\n" "/etc/systemd/system/$service.d" ;; esac
   done
-  printf "%s\n" "names /etc/hosts" "system /etc/passwd" "system /etc/group" "system /usr/bin"
+  printf "%s\n" "names /etc/hosts" "names /etc/passwd" "names /etc/group" "system /usr/bin"
+  for file in /var/lib/dpkg/status /var/lib/rpm/rpmdb.sqlite /var/lib/rpm/Packages /lib/apk/db/installed; do
+    [ ! -f $file ] || echo "packages $file"
+  done
   IFS=$newline; set --
   for file in $launchers; do
     printf "optional %s\n" "$file"

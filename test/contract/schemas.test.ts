@@ -25,7 +25,7 @@ test('bigints, integer bounds and patterns are published, and objects are open',
 })
 
 test('the result of a change is checked beyond its plan', async () => {
-  const planned = { plan: emptyPlan('log chop', {}), refused: null, findings: [] }
+  const planned = { plan: emptyPlan('log chop', {}), refused: null, changed: false, findings: [] }
   expect(await accepts('log-chop', planned)).toBe(true)
   expect(await accepts('log-chop', { ...planned, ...NOTHING_APPLIED, outcome: 'done' })).toBe(true)
   expect(await accepts('log-chop', { ...planned, ...NOTHING_APPLIED, outcome: 'maybe' })).toBe(false)

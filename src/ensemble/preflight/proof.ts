@@ -102,7 +102,8 @@ function untriedIn(input: ChangedInput, { survey }: NextStart): readonly string[
 }
 
 /** The models are the other checks of the preflight, and the member's own Java. */
-function isModelled({ kind, path, change }: ChangedInput, evidence: ProofEvidence, next: NextStart): boolean {
+function isModelled(input: ChangedInput, evidence: ProofEvidence, next: NextStart): boolean {
+  const { kind, path, change } = input
   const { release } = evidence
   const { config, survey } = next
   switch (kind) {
@@ -110,12 +111,15 @@ function isModelled({ kind, path, change }: ChangedInput, evidence: ProofEvidenc
       // A standalone server needs no myid, but rejects one that is not a number.
       if (path === survey.files.myid?.path) return change === 'gone' || /^\d+\s*$/.test(survey.files.myid.content)
       return !configuredKeys(config).some((key) => unknownClass(config, key, release)?.level === 'ERROR')
-    // The probes between members resolve the names, and a member without peers gets none.
-    case 'names':
-      return (change === 'replaced' || change === 'rewritten') && config.ensemble.servers.size !== 1
-    // An update of the operating system replaces its files.
+    case 'names': {
+      // The probes between members resolve the host names, and a member without peers gets none.
+      const isUnprobed = path === '/etc/hosts' && config.ensemble.servers.size === 1
+      return (change === 'replaced' || change === 'rewritten') && !isUnprobed
+    }
+    case 'packages':
+      return true
     case 'system':
-      return change === 'replaced'
+      return isFromPackage(input, survey.inputs!.changed)
     case 'named':
       return [...securityFiles(next, release), ...passwordFiles(next, release)].includes(path)
     case 'program':
@@ -124,6 +128,12 @@ function isModelled({ kind, path, change }: ChangedInput, evidence: ProofEvidenc
     default:
       return change !== 'gone' && isFileOfFlags(survey, path) && acceptsFlags(evidence, next)
   }
+}
+
+/** A package manager replaces files, and then records that in its database. */
+function isFromPackage({ change, changedMs }: ChangedInput, changed: readonly ChangedInput[]): boolean {
+  const isRecorded = changed.some((other) => other.kind === 'packages' && other.changedMs >= changedMs)
+  return isRecorded && (change === 'replaced' || change === 'gone')
 }
 
 /** `java -version` vouches for an installation as a whole, and not for one file of it. */

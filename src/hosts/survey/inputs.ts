@@ -28,7 +28,9 @@ export type InputKind =
   | 'named'
   /** Where the server writes, so that a new content is no change. */
   | 'place'
-  /** The hosts file. */
+  /** The database of the package manager. */
+  | 'packages'
+  /** The files that list hosts, users and groups. */
   | 'names'
   | 'account'
 

@@ -10,10 +10,11 @@ const FAILED = { trial: { result: 'failed', error: 'no such jar' } }
 const ACCEPTED = { javaVerdict: { complaint: undefined } }
 
 /** `input` is "KIND CHANGE PATH". */
-function memberWith(input, { added = [], command = {}, setting, javaEnv, myid, ...probes } = {}) {
+function memberWith(input, { added = [], command = {}, setting, javaEnv, myid, packagesMs, ...probes } = {}) {
   const member = { ...surveyedMember(), ...probes }
   const [kind, change, path] = input.split(' ')
-  if (input !== '') member.survey.inputs.changed.push({ kind, change, path })
+  if (input !== '') member.survey.inputs.changed.push({ kind, change, path, changedMs: 5 })
+  if (packagesMs) member.survey.inputs.changed.push({ kind: 'packages', change, path: '/db', changedMs: packagesMs })
   Object.assign(member.nextCommand, command).flags.push(...added)
   if (setting !== undefined) append(member, setting)
   if (myid !== undefined) member.survey.files.myid.content = myid
@@ -44,7 +45,9 @@ test.each([
   [JAVA_ENV, { command: { ...ACCEPTED, flags: [] } }, 'unknown'],
   ['named replaced /conf/jaas', {}, 'modelled'],
   ['named replaced /conf/jmx.password', {}, 'unknown'],
-  ['system replaced /lib/libc.so.6', {}, 'modelled'],
+  ['system replaced /lib/libc.so.6', {}, 'unknown'],
+  ['system replaced /lib/libc.so.6', { packagesMs: 9 }, 'modelled'],
+  ['system replaced /lib/libc.so.6', { packagesMs: 1 }, 'unknown'],
   ['system retouched /usr/bin/ps', {}, 'unknown'],
   ['names rewritten /etc/hosts', {}, 'modelled'],
   ['names retouched /etc/hosts', {}, 'unknown'],
