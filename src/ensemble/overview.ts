@@ -91,3 +91,7 @@ export function neededText({ needed, weightless = 0 }: QuorumView): string {
   const text = `${needed - weightless} ${needed - weightless === 1 ? 'is' : 'are'} needed`
   return weightless === 0 ? text : `${text}, not counting the ${weightless} with weight 0`
 }
+
+/** The highest epoch among the members' zxids, or 0 if none reports one. */
+export const highestEpoch = (members: readonly Pick<ObservedMember, 'answer'>[]): number =>
+  Math.max(0, ...members.map(({ answer }) => Number(epochOf(answer?.zxid ?? 0n))))

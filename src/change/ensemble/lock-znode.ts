@@ -1,17 +1,16 @@
 /*
  * /zkops/lock is an ephemeral znode that names the process that is changing the ensemble, to block changes from other
- * machines. The lock is advisory, and is released when its session ends. /zkops is a container znode, which the servers
- * delete once it is empty.
+ * machines. The lock is advisory, and is released when its session ends.
  */
 
 import { underlyingError } from '../../net/client/errors.ts'
 import type { Session } from '../../net/client/session.ts'
 import { clock } from '../../support/clock.ts'
-import { attempt, ignoreCodes, isCode, ZkopsError } from '../../support/errors.ts'
+import { attempt, isCode, ZkopsError } from '../../support/errors.ts'
 import { isAuthorRunning, type JournalAuthor, journalAuthor } from './author.ts'
+import { createOwnZnode, OWN_ROOT } from './own-znodes.ts'
 
-export const LOCK_PARENT = '/zkops'
-export const LOCK_PATH = `${LOCK_PARENT}/lock`
+export const LOCK_PATH = `${OWN_ROOT}/lock`
 
 export interface LockHolder extends JournalAuthor {
   /** The name of the command that holds the lock. */
@@ -60,8 +59,7 @@ export async function takeLock(session: Session, kind: string): Promise<void> {
   const holderJson = Buffer.from(JSON.stringify(ownHolder(kind)))
   for (let tries = 1; ; tries++) {
     try {
-      await session.create(LOCK_PARENT, null, 'container').catch(ignoreCodes('server.node-exists'))
-      await session.create(LOCK_PATH, holderJson, 'ephemeral')
+      await createOwnZnode(session, LOCK_PATH, holderJson, 'ephemeral')
       return
     } catch (thrown) {
       // A create may have succeeded although its reply was lost, so the owner of the lock is checked before a retry.

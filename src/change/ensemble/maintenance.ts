@@ -2,7 +2,7 @@
 
 import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
 import { maintenanceOf } from '../../ensemble/state/find-window.ts'
-import type { Silence } from '../../ensemble/state/silence.ts'
+import type { MaintenanceWindow } from '../../ensemble/state/silence.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { FindingCatalogue } from '../../support/finding.ts'
 import { findingFactory } from '../../support/finding.ts'
@@ -31,7 +31,7 @@ export async function withWindowFinding(found: FoundTarget): Promise<FoundTarget
 /**
  * Stops a change that began in a maintenance window once no window is open. `initialWindow` is null if it began without one.
  */
-export async function requireWindowOpen(initialWindow: Silence | null, target: Target): Promise<void> {
+export async function requireWindowOpen(initialWindow: MaintenanceWindow | null, target: Target): Promise<void> {
   if (initialWindow === null || (await maintenanceOf(target)) !== null) return
   throw new ZkopsError('refused.maintenance-over', `the maintenance window has ended (${initialWindow.why})`, {
     hint: 'Start another maintenance window if you need one.',

@@ -6,11 +6,17 @@
 import type { MemberAddress } from '../../net/observe/model.ts'
 import type { Target } from '../inventory/target.ts'
 import { silenceFileOf, stateFileFor } from './state-owner.ts'
-import { readWindow, type Silence, type StoredWindow, sharedWindows, windowAddresses } from './window-files.ts'
+import {
+  type MaintenanceWindow,
+  readWindow,
+  type StoredWindow,
+  sharedWindows,
+  windowAddresses,
+} from './window-files.ts'
 
 export interface ReadSilence {
-  readonly silence: Silence | null
-  readonly expired: readonly Silence[]
+  readonly silence: MaintenanceWindow | null
+  readonly expired: readonly MaintenanceWindow[]
   /** Why a window file could not be used. */
   readonly problem: string | null
 }
@@ -27,6 +33,12 @@ export async function findSilence(
     expired: windows.flatMap(({ expired }) => expired ?? []),
     problem: windows.find(({ problem }) => problem !== null)?.problem ?? null,
   }
+}
+
+/** The windows of a check, including those that have ended. */
+export async function readWindowFiles(target: Target, state: string | undefined, discovered: readonly MemberAddress[]) {
+  const { silence, expired, problem } = await findSilence(target, state, discovered)
+  return { windows: silence === null ? expired : [...expired, silence], problem }
 }
 
 export async function windowsOf(
@@ -46,6 +58,6 @@ export function lastToEnd(windows: readonly StoredWindow[]): StoredWindow | unde
 }
 
 /** Returns the ensemble's active maintenance window, private or shared. */
-export async function maintenanceOf(target: Target, stateFlag?: string): Promise<Silence | null> {
+export async function maintenanceOf(target: Target, stateFlag?: string): Promise<MaintenanceWindow | null> {
   return (await findSilence(target, stateFileFor(target, stateFlag))).silence
 }

@@ -10,10 +10,10 @@ import type { FoundTarget, Target } from '../inventory/target.ts'
 import { targetName } from '../observe-target.ts'
 import { lastToEnd, maintenanceOf, windowsOf } from './find-window.ts'
 import { silenceFileOf, stateFileFor } from './state-owner.ts'
-import { type Silence, type StoredWindow, sharedFileOf, windowAddresses } from './window-files.ts'
+import { type MaintenanceWindow, type StoredWindow, sharedFileOf, windowAddresses } from './window-files.ts'
 import { endWindows, writeWindow } from './write-window.ts'
 
-export type { Silence } from './window-files.ts'
+export type { MaintenanceWindow } from './window-files.ts'
 
 interface SilenceOptions {
   readonly live: FoundTarget
@@ -29,7 +29,7 @@ export interface SilenceResult {
   readonly ensemble: string
   readonly file: string
   /** Null if no window is active. */
-  readonly silence: Silence | null
+  readonly silence: MaintenanceWindow | null
   /** @description The checks that the window applies to; null if there is no window. */
   readonly scope: WindowScope | null
 }
@@ -111,7 +111,7 @@ function showSilence(checks: SelectedChecks): SilenceResult {
 
 async function startSilence(
   checks: SelectedChecks,
-  silence: Silence,
+  silence: MaintenanceWindow,
   { shared }: SilenceOptions,
 ): Promise<SilenceResult> {
   const { target, storedWindows } = checks
@@ -132,7 +132,7 @@ function inactiveResult({ ensemble, location }: SelectedChecks): SilenceResult {
 function activeResult(
   { ensemble, stateFile }: SelectedChecks,
   window: WindowLocation,
-  silence: Silence,
+  silence: MaintenanceWindow,
 ): SilenceResult {
   const scope: WindowScope = isShared(window)
     ? { shared: true, addresses: window.addresses }
@@ -141,7 +141,7 @@ function activeResult(
 }
 
 /** Throws `usage`. */
-function newSilence(forMs: number, why: string | undefined): Silence {
+function newSilence(forMs: number, why: string | undefined): MaintenanceWindow {
   if (why === undefined || why.trim() === '') {
     throw new ZkopsError('usage', '--for requires --why with the reason for the maintenance window')
   }
@@ -159,9 +159,9 @@ export type MaintenanceOptions = Omit<SilenceOptions, 'forMs' | 'why' | 'end'>
 
 export interface MaintenanceResult extends Omit<SilenceResult, 'silence'> {
   /** @description The current window; null if there is none. */
-  readonly maintenance: Silence | null
+  readonly maintenance: MaintenanceWindow | null
   /** @description The window that this command ended. */
-  readonly ended: Silence | null
+  readonly ended: MaintenanceWindow | null
 }
 
 /** Throws `usage`, `stopped.output`. */

@@ -16,18 +16,24 @@ import { sha256 } from '../../support/sha256.ts'
 import type { Target } from '../inventory/target.ts'
 import { memberAddressesOf } from '../observe-target.ts'
 
-export interface Silence {
+export interface MaintenanceWindow {
   readonly from: IsoTime
   readonly until: IsoTime
   readonly why: string
   readonly by: string
 }
 
+/** Of the windows that have not ended at this time, the one that ends last. */
+export function activeWindow(windows: readonly MaintenanceWindow[], at: Date): MaintenanceWindow | undefined {
+  const activeWindows = windows.filter(({ until }) => Date.parse(until) > at.getTime())
+  return activeWindows.sort((a, b) => Date.parse(b.until) - Date.parse(a.until))[0]
+}
+
 export interface StoredWindow {
   readonly file: string
   /** Null if the window has expired or cannot be read. */
-  readonly silence: Silence | null
-  readonly expired?: Silence | undefined
+  readonly silence: MaintenanceWindow | null
+  readonly expired?: MaintenanceWindow | undefined
   readonly problem: string | null
   /** The client addresses that a shared window applies to. */
   readonly addresses: readonly string[]

@@ -9,11 +9,11 @@ import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { makeDirectories, removeFile, setAttributes } from '../../support/owner/fs.ts'
 import type { Target } from '../inventory/target.ts'
 import { ownerOf } from './state-owner.ts'
-import { type Silence, type StoredWindow, windowScopes } from './window-files.ts'
+import { type MaintenanceWindow, type StoredWindow, windowScopes } from './window-files.ts'
 
 export async function writeWindow(
   file: string,
-  silence: Silence,
+  silence: MaintenanceWindow,
   addresses: readonly string[],
   target: Target,
 ): Promise<void> {

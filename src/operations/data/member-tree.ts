@@ -44,7 +44,7 @@ export interface MemberTree {
   readonly znodes: Znodes
 }
 
-const SYSTEM_PATHS: ReadonlySet<string> = new Set(['/', '/zookeeper', '/zkops'])
+const SYSTEM_PATHS: ReadonlySet<string> = new Set(['/', '/zookeeper', '/zkops', '/zkops/planned-work'])
 
 /** The persistent znodes that neither the server nor zkops has created. */
 export const applicationPaths = ({ znodes }: MemberTree): readonly string[] =>

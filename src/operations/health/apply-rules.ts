@@ -3,11 +3,13 @@
  * still to be reported, and determine which rules lacked their data.
  */
 
-import type { findSilence } from '../../ensemble/state/find-window.ts'
+import type { PlannedWork } from '../../change/ensemble/planned-work.ts'
 import type { Alert, StoredEvent } from '../../ensemble/state/state.ts'
+import { activeWindow } from '../../ensemble/state/window-files.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { checksOf, type RuleCheck } from './checks.ts'
 import { eventsOf, lastingEvents } from './events.ts'
+import { isAbsencePlanned } from './excuses.ts'
 import { type Faults, faultsOf, withAftermathAsNotes } from './faults.ts'
 import { type HealthStatus, judge, statusOf } from './judge.ts'
 import { chosenRules } from './limits.ts'
@@ -15,8 +17,6 @@ import type { Run } from './prepare-run.ts'
 import type { Rule } from './rule.ts'
 import { execFailed } from './rules/visibility.ts'
 import type { HealthView } from './view.ts'
-
-export type MaintenanceWindows = Awaited<ReturnType<typeof findSilence>>
 
 export interface Judgement {
   /** What this run has found. */
@@ -36,21 +36,18 @@ export interface Judgement {
   readonly lacksAnswer: boolean
 }
 
-export function applyRules(
-  { rules, limits, options }: Run,
-  view: HealthView,
-  { silence, expired }: MaintenanceWindows,
-): Judgement {
+export function applyRules({ rules, limits, options }: Run, view: HealthView, planned: PlannedWork): Judgement {
   const alerts = options.readOnly ? [] : (view.before?.alerts ?? [])
-  const findings = judge(view, withImpliedRules(rules, options.skip), limits, silence, expired)
+  const findings = judge(view, withImpliedRules(rules, options.skip), limits, planned)
   const ownFindings = withAftermathAsNotes(findings, alerts)
 
+  const silence = activeWindow(planned.windows, view.at) ?? null
   const { held, stored: events } = eventsOf(view, ownFindings, { rules, holdMs: options.holdMs ?? 0, silence })
   const lastingFindings = options.readOnly ? lastingEvents(view, ownFindings, rules) : []
   const reportedFindings = [...ownFindings, ...held, ...lastingFindings].sort(bySeverity)
 
   const { checks, gaps, toCheckMore, isUnanswered } = checksOf(view, rules, limits, reportedFindings)
-  const lacksAnswer = isUnanswered(options.only)
+  const lacksAnswer = isUnanswered(options.only) && !isAbsencePlanned(view, planned)
   const faults = faultsOf(view, ownFindings, gaps, verdictOf(view, ownFindings, lacksAnswer))
   return { ownFindings, reportedFindings, events, alerts, faults, checks, toCheckMore, lacksAnswer }
 }

@@ -5,13 +5,14 @@
  *   2. If there is a state file, lock it and read this job's previous run.
  *   3. Query all members in parallel, and once more if two claim to be the leader.
  *   4. Measure latency, unless the previous run is conclusive, and the progress of members with outstanding requests.
- *   5. Apply the rules and the maintenance window, and repeat recent events.
+ *   5. Apply the rules, and repeat recent events. Read the planned work if it could explain a fault.
  *   6. Write the state, with what --changes has reported.
  *
  * Without a state file, nothing is written and only current faults count. A failure to read or write the state is
  * reported as a finding and never hides the verdict.
  */
 
+import type { PlannedWork } from '../../change/ensemble/planned-work.ts'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
@@ -19,18 +20,17 @@ import { type MemberHealth, memberHealth, type VoterSummary } from '../../ensemb
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey } from '../../ensemble/overview.ts'
 import { diagnoseCommand } from '../../ensemble/remedies.ts'
-import { findSilence } from '../../ensemble/state/find-window.ts'
 import { stateOfJob, withAllEvents } from '../../ensemble/state/jobs.ts'
-import type { Silence } from '../../ensemble/state/silence.ts'
 import type { ReadState } from '../../ensemble/state/state.ts'
 import { readOwnState } from '../../ensemble/state/state-owner.ts'
+import { activeWindow, type MaintenanceWindow } from '../../ensemble/state/window-files.ts'
 import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { isOutsider } from '../../ensemble/stop/outsiders.ts'
 import type { QuorumView } from '../../ensemble/votes.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
-import { applyRules, type MaintenanceWindows, verdictOf } from './apply-rules.ts'
+import { verdictOf } from './apply-rules.ts'
 import { backupMetrics } from './backup.ts'
 import type { FaultChange } from './changes.ts'
 import type { RuleCheck } from './checks.ts'
@@ -38,12 +38,12 @@ import type { HealthStatus } from './judge.ts'
 import type { LimitFlags } from './limits.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
 import type { StartOptions } from './next-start.ts'
+import { takeJudgedSample } from './planned-sample.ts'
 import { prepareRun, type Run } from './prepare-run.ts'
 import { recordRun } from './record-run.ts'
 import { type RestartSummary, restartSummary } from './restart-summary.ts'
 import { backupAge } from './rules/backups.ts'
 import { nextStart } from './rules/preflight.ts'
-import { takeSample } from './sample.ts'
 import { ignoredState, missingDirectory, withStateLock } from './state-file.ts'
 import { markUnrecorded } from './unrecorded.ts'
 import type { HealthView } from './view.ts'
@@ -122,7 +122,8 @@ export interface HealthResult extends VoterSummary {
   /** @description The command that plans the recovery. Present if there is a warning or an error. */
   readonly next?: string
   readonly metrics: readonly HealthMetric[]
-  readonly silence: Silence | null
+  /** @description The maintenance window or the roll in progress. They are read only if they could explain a fault. */
+  readonly silence: MaintenanceWindow | null
   /** @description The state file that the next run compares with; null if there is none. */
   readonly state: string | null
   /**
@@ -160,23 +161,19 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
 }
 
 async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
-  const { found, rules, limits, options } = run
+  const { found, rules, limits } = run
   const { target } = found
   const before = previousState(run, storedState)
   // A state file in an unsupported format must not be overwritten.
   const file = storedState.unsupported ? null : run.file
-  const { name, tookMs, view } = await takeSample({ found, rules, limits, options, before, stateless: file === null })
-
-  const addresses = view.members.map(({ address }) => address)
-  const windows = await findSilence(target, run.ensembleFile ?? undefined, addresses)
-  const judgement = applyRules(run, view, windows)
+  const { name, tookMs, view, judgement, planned, problem } = await takeJudgedSample({ ...run, file }, before)
   const { reportedFindings, checks, toCheckMore, lacksAnswer } = judgement
   const { writeFindings, changes } = await recordRun({ ...run, file }, view, judgement, storedState)
 
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
   const ruleFindings = reportedFindings.map((finding) => withStatePath(finding, run.file))
-  const findings = [...ruleFindings, ...stateNotes(run, storedState, windows), ...writeFindings, ...localFindings]
+  const findings = [...ruleFindings, ...stateNotes(run, storedState, problem), ...writeFindings, ...localFindings]
   return {
     ensemble: name,
     status: verdictOf(view, findings, lacksAnswer),
@@ -193,10 +190,15 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
       ...metricsOf(view, limits, view.expected.singleMember),
       ...backupMetrics(view.backup, view, limits(backupAge)),
     ],
-    silence: windows.silence,
+    silence: windowInForce(planned, view),
     state: file,
     changes,
   }
+}
+
+function windowInForce({ windows, roll }: PlannedWork, { at }: HealthView): MaintenanceWindow | null {
+  const window = activeWindow(windows, at) ?? activeWindow(roll === null ? [] : [roll], at)
+  return window === undefined ? null : { from: window.from, until: window.until, why: window.why, by: window.by }
 }
 
 /** A read-only check sees the events of all jobs. Any other compares with the previous run of its own job. */
@@ -211,12 +213,12 @@ function withStatePath(finding: Finding, file: string | null): Finding {
   return { ...finding, message: `${finding.message}, according to the state file ${file}` }
 }
 
-/** Reports a state file or a maintenance window that could not be used. */
-function stateNotes({ note }: Run, storedState: ReadState, windows: MaintenanceWindows): readonly Finding[] {
+/** Reports a state file or planned work that could not be used. */
+function stateNotes({ note }: Run, storedState: ReadState, plannedProblem: string | null): readonly Finding[] {
   const notes = note === undefined ? [] : [note]
   if (storedState.problem !== null) notes.push(ignoredState(storedState.problem, storedState.unsupported ?? false))
-  if (windows.problem !== null) {
-    const message = `a maintenance window was ignored: ${windows.problem}`
+  if (plannedProblem !== null) {
+    const message = `planned work was ignored: ${plannedProblem}`
     notes.push({ code: 'health.silence-ignored', severity: 'info', message })
   }
   return notes

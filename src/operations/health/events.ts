@@ -3,8 +3,8 @@
  * Prometheus notify only of a state that lasts, so events are stored and repeated for them.
  */
 
-import type { Silence } from '../../ensemble/state/silence.ts'
 import type { StoredEvent } from '../../ensemble/state/state.ts'
+import type { MaintenanceWindow } from '../../ensemble/state/window-files.ts'
 import { DAY_MS } from '../../support/duration.ts'
 import type { Finding } from '../../support/finding.ts'
 import { distinctBy } from '../../support/group.ts'
@@ -24,7 +24,7 @@ export interface Events {
 interface EventOptions {
   readonly rules: readonly Rule[]
   readonly holdMs: number
-  readonly silence: Silence | null
+  readonly silence: MaintenanceWindow | null
 }
 
 /** Decides which earlier events to repeat, and which events to store. `before` is the state of the previous run. */

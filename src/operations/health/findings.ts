@@ -29,11 +29,11 @@ export const HEALTH_FINDINGS: FindingCatalogue = {
     source: 'the format version and the target in the file',
   },
   'health.silence-ignored': {
-    summary: 'A maintenance window could not be read.',
-    cause: 'The file belongs to another user and is not readable, or it is corrupt.',
-    evidence: 'The file and the reason.',
-    remedy: 'Start the maintenance window again, or make its file readable for the user that runs the checks.',
-    source: 'the .silence file next to the state file',
+    summary: 'The maintenance windows or the restarts of a roll could not be read, so they excuse no fault.',
+    cause: 'The check cannot open a session, an ACL hides the znodes in /zkops, or a window file is unreadable.',
+    evidence: 'The reason.',
+    remedy: 'Give the check the TLS settings and the login that a session needs, or remove the named file.',
+    source: '/zkops/lock and /zkops/planned-work; see zkops help maintenance',
   },
   'health.state-unwritten': {
     summary: 'The state file could not be written.',

@@ -1,12 +1,14 @@
 /* Applies the rules to a view, and derives the findings and the overall status. */
 
+import type { PlannedWork } from '../../change/ensemble/planned-work.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { remedyText } from '../../ensemble/remedies.ts'
-import type { Silence } from '../../ensemble/state/silence.ts'
+import type { MaintenanceWindow } from '../../ensemble/state/window-files.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
-import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { stateOf } from '../../net/observe/model.ts'
 import { bySeverity, type Finding, hasError } from '../../support/finding.ts'
+import { excuseOf } from './excuses.ts'
 import { applicableRules, forKeeper, keeperRemedy } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
 import type { Issue, Rule } from './rule.ts'
@@ -14,38 +16,21 @@ import type { HealthView } from './view.ts'
 
 export type HealthStatus = 'ok' | 'warning' | 'critical' | 'unknown'
 
-/**
- * `silence` is the current maintenance window, and `expired` are earlier ones. A fault that is expected in a window
- * becomes a note.
- */
+/** A fault that the `planned` work explains becomes a note. */
 export function judge(
   view: HealthView,
   rules: readonly Rule[],
   limitsOf: LimitsOf,
-  silence: Silence | null,
-  expired: readonly Silence[] = [],
+  planned: PlannedWork | null,
 ): readonly Finding[] {
-  const windowOf = ({ event }: Rule, { member }: Issue): Silence | null => {
-    // An event may be found only after the window in which it happened has expired.
-    if (silence === null && event) return windowOfRole(member ?? view.leader, view, expired)
-    return silence
-  }
+  const excuse = (rule: Rule, issue: Issue): MaintenanceWindow | undefined =>
+    planned === null || issue.severity === 'info' ? undefined : excuseOf(rule, issue, view, planned)
   const findings = applicableRules(rules, view)
     .flatMap((rule) =>
-      [...rule.check(view, limitsOf(rule))].map((issue) => findingOf(rule, issue, windowOf(rule, issue), view)),
+      [...rule.check(view, limitsOf(rule))].map((issue) => findingOf(rule, issue, excuse(rule, issue), view)),
     )
     .sort(bySeverity)
   return forKeeper(findings, rules, view)
-}
-
-/** The window in which the member took its role since the previous run. A restart or an election resets the uptime. */
-function windowOfRole(member: ObservedMember | null, view: HealthView, windows: readonly Silence[]): Silence | null {
-  const uptimeMs = member?.answer?.metrics.get('uptime')
-  if (member === null || uptimeMs == null || view.before === null) return null
-  const roleStartMs = view.at.getTime() - uptimeMs
-  // A member that was added since then has no sample of its own.
-  if (roleStartMs <= Date.parse((view.lastSample(member) ?? view.before).at)) return null
-  return windows.find(({ from, until }) => roleStartMs >= Date.parse(from) && roleStartMs < Date.parse(until)) ?? null
 }
 
 function remedyOf(rule: Rule, { remedy = rule.remedy, member }: Issue, { members, expected }: HealthView): string {
@@ -54,16 +39,15 @@ function remedyOf(rule: Rule, { remedy = rule.remedy, member }: Issue, { members
   return remedyText(keeperRemedy(rule.code) ?? remedy, { ...expected.target, omitsDiagnose: true }, key)
 }
 
-function findingOf(rule: Rule, issue: Issue, silence: Silence | null, view: HealthView): Finding {
+function findingOf(rule: Rule, issue: Issue, excuse: MaintenanceWindow | undefined, view: HealthView): Finding {
   const { severity, member, message, evidence } = issue
-  const { expectedInMaintenance = rule.expectedInMaintenance } = issue
-  const isSilenced = silence !== null && expectedInMaintenance && severity !== 'info'
+  const isSilenced = excuse !== undefined
   return {
     code: rule.code,
     severity: isSilenced ? 'info' : severity,
-    message: isSilenced ? `${message} (expected: ${silence.why})` : message,
+    message: isSilenced ? `${message} (expected: ${excuse.why})` : message,
     ...(member === undefined ? {} : { member: memberKey(member) }),
-    evidence: { ...evidence, ...(isSilenced ? { silenced: severity, silencedUntil: silence.until } : {}) },
+    evidence: { ...evidence, ...(isSilenced ? { silenced: severity, silencedUntil: excuse.until } : {}) },
     remedy: remedyOf(rule, issue, view),
   }
 }

@@ -38,7 +38,7 @@ interface SampleRequest {
   readonly stateless: boolean
 }
 
-interface Sample extends Pick<ObservedTarget, 'name' | 'tookMs'> {
+export interface Sample extends Pick<ObservedTarget, 'name' | 'tookMs'> {
   readonly view: HealthView
 }
 

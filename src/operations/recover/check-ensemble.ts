@@ -3,7 +3,7 @@
  * of any lost member, that a quorum accepts writes, and that all members have the same data.
  */
 
-import { LOCK_PARENT } from '../../change/ensemble/lock-znode.ts'
+import { OWN_ROOT } from '../../change/ensemble/own-znodes.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
@@ -38,7 +38,7 @@ export async function checkEnsemble(
   const memberAddresses = overview.members.map(({ address }) => address)
   const context = { target, sessions, addresses: memberAddresses, removed: [], down: new Set<number>(), signal }
   const verified = await verifyReconfig(committed, context)
-  await sessions.with((session) => removeParent(session, canaryParent(overview.members, LOCK_PARENT)))
+  await sessions.with((session) => removeParent(session, canaryParent(overview.members, OWN_ROOT)))
   const divergence = await findDivergence(found, signal)
   return {
     verified: [

@@ -65,7 +65,7 @@ export function applyRoll(work: RollWork): Promise<RollApplied> {
 async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<RollApplied> {
   const maintenance = await maintenanceOf(work.found.target)
   const started = clock.now()
-  const queue = new RestartQueue(work, journal)
+  const queue = new RestartQueue(work, journal, lock)
   const nothingLeft = queue.remainingSteps.length === 0
   const gate = async (): Promise<StepAction> => {
     await requireWindowOpen(maintenance, work.found.target)

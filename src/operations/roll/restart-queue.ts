@@ -1,5 +1,6 @@
 /* Runs the restarts of a roll, and verifies each member when it is back. */
 
+import type { HeldLock } from '../../change/ensemble/held-lock.ts'
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
 import type { StepAction } from '../../change/ensemble/runner.ts'
 import { type Comparisons, regressionOf } from '../../change/restart/aspects.ts'
@@ -12,9 +13,10 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { beginRestart, completeRestart } from './announce.ts'
 import { hostOf } from './members/host-access.ts'
 import { waitUntilReachable } from './next-restart.ts'
-import { type Attempt, restartMember, type Step } from './step.ts'
+import { type Attempt, restartMember, type Step, stepLimitMs } from './step.ts'
 import type { RolledMember, RollPhase, RollStep, RollWork } from './work.ts'
 
 /** Compares restarted members with their baselines. In an accepted outage, that has to wait until they serve again. */
@@ -51,10 +53,12 @@ export class RestartQueue {
   lastAttempt: Attempt | undefined
   readonly #work: RollWork
   readonly #journal: OpenJournal
+  readonly #lock: HeldLock
 
-  constructor(work: RollWork, journal: OpenJournal) {
+  constructor(work: RollWork, journal: OpenJournal, lock: HeldLock) {
     this.#work = work
     this.#journal = journal
+    this.#lock = lock
     this.remainingSteps = work.steps.map((step, i) => ({ n: i + 1, ...step })).filter(({ n }) => !work.done.has(n))
   }
 
@@ -79,8 +83,10 @@ export class RestartQueue {
       detail: `${phase.verb} ${member.name}`,
       evidence: { server: member.id, state: member.state, leader: view.leaders[0] ?? null, trace, ...baseline },
       run: async () => {
+        const restart = await beginRestart(this.#lock, attempt, work.plan.kind, stepLimitMs(attempt, work))
         outcome = await restartMember(attempt, trace, work, this.#journal)
         await this.#verify(attempt, phase, outcome.view)
+        await completeRestart(this.#lock, restart, outcome.view)
         const undone = work.pathChanges?.reopening.find(({ id }) => id === member.id)
         if (undone !== undefined) await reopenPaths(hostOf(member, work), undone)
         return { commandsMs: outcome.rolled.commandsMs, readyMs: outcome.rolled.readyMs }

@@ -36,6 +36,15 @@ export interface Step {
   readonly view: RollView
 }
 
+function commandsOf({ n, member }: Pick<Attempt, 'n' | 'member'>, work: RollWork): readonly MemberAction[] {
+  const phase = work.kind.phases[work.steps[n - 1]!.phase]!
+  return phase.actions?.(member) ?? work.actions.restart(actionMember(member))
+}
+
+/** The time after which the restart is overdue. */
+export const stepLimitMs = (attempt: Attempt, work: RollWork): number =>
+  commandsOf(attempt, work).some(({ reboots }) => reboots) ? work.bootMs : work.waitMs
+
 /** `trace` identifies the process before the restart. Throws `stopped.*`, `server.*`, `environment.*`, `interrupted`. */
 export async function restartMember(
   { n, member, view: before, pid, baseline: { hadSameVersion }, last }: Attempt,
@@ -43,9 +52,9 @@ export async function restartMember(
   work: RollWork,
   journal: OpenJournal,
 ): Promise<Step> {
-  const { kind, steps: rollSteps, actions, signal } = work
+  const { kind, steps: rollSteps, signal } = work
   const phase = kind.phases[rollSteps[n - 1]!.phase]!
-  const commands = phase.actions?.(member) ?? actions.restart(actionMember(member))
+  const commands = commandsOf({ n, member }, work)
   const protection = work.pathChanges?.closing.find(({ id }) => id === member.id)
   if (protection !== undefined) await closePaths(hostOf(member, work), protection)
   await phase.before?.(member)

@@ -1,4 +1,4 @@
-import type { MaintenanceResult, Silence, SilenceResult, WindowScope } from '../../ensemble/state/silence.ts'
+import type { MaintenanceResult, MaintenanceWindow, SilenceResult, WindowScope } from '../../ensemble/state/silence.ts'
 import { printable } from '../common/style.ts'
 
 export function maintenanceText({ ensemble, maintenance, ended }: MaintenanceResult): string {
@@ -8,7 +8,7 @@ export function maintenanceText({ ensemble, maintenance, ended }: MaintenanceRes
   return ended === null ? `${name} was not in maintenance\n` : `${name} is no longer in maintenance\n${before}`
 }
 
-const windowText = ({ until, by, why }: Silence): string =>
+const windowText = ({ until, by, why }: MaintenanceWindow): string =>
   `until ${printable(until)} by ${printable(String(by))}: ${printable(why)}`
 
 /** Describes the checks that a maintenance window applies to. */

@@ -140,7 +140,11 @@ test('a member that is down in a maintenance window is an answer to --only', () 
   const { view } = findings({ members, expected: { singleMember: true } })
   const only = ['health.no-answer', 'health.member-down']
   const rules = RULES.filter(({ code }) => only.includes(code))
-  const found = judge(view, rules, limits, { from: '', until: '', why: 'kernel update', by: 'ops' })
+  const found = judge(view, rules, limits, {
+    windows: [{ until: '2999-01-01', why: 'kernel update' }],
+    restarts: [],
+    roll: null,
+  })
   expect(found).toMatchObject([{ code: 'health.no-answer', severity: 'info' }])
   expect(checksOf(view, rules, limits, found).isUnanswered(only)).toBe(false)
 })

@@ -138,9 +138,11 @@ test('an ensemble without a response or a quorum is critical, whichever rules ar
 test('a maintenance window lowers only the expected findings', () => {
   const silence = { from: ago(1), until: ago(-10), why: 'work', by: 'me' }
   const judged = (one: Partial<RuleCase>) =>
-    judge(healthView(overview(one), { ...EXPECTED, ...one.expected }, stateBefore(one)), RULES, limits, silence).map(
-      ({ code, severity }) => `${code} ${severity}`,
-    )
+    judge(healthView(overview(one), { ...EXPECTED, ...one.expected }, stateBefore(one)), RULES, limits, {
+      windows: [silence],
+      restarts: [],
+      roll: null,
+    }).map(({ code, severity }) => `${code} ${severity}`)
   expect(judged({ members: { 3: { answer: null } } })).toEqual(['health.no-spare info', 'health.member-down info'])
   expect(
     judged({ members: { 1: { answer: null }, 3: { answer: null }, 2: { answer: { state: 'looking' } } } }),

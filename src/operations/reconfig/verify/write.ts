@@ -1,7 +1,7 @@
 /* Verifies that the new membership can commit a write (POST2 in docs/reconfig.md). */
 
 import { randomBytes } from 'node:crypto'
-import { LOCK_PARENT } from '../../../change/ensemble/lock-znode.ts'
+import { OWN_ROOT } from '../../../change/ensemble/own-znodes.ts'
 import type { Overview } from '../../../ensemble/overview.ts'
 import { idOf } from '../../../net/observe/model.ts'
 import type { Check } from '../../../support/change.ts'
@@ -12,7 +12,7 @@ import type { Sessions } from '../sessions.ts'
 /** Writes on one member and reads on another, because a sync does not prove that the new configuration is active. */
 export async function quorumWrite(overview: Overview, sessions: Sessions): Promise<Check> {
   const check = 'POST2 a write, and a read at another member'
-  const path = `${LOCK_PARENT}/probe-${randomBytes(6).toString('hex')}`
+  const path = `${OWN_ROOT}/probe-${randomBytes(6).toString('hex')}`
   const data = randomBytes(8)
   const leader = overview.leader ?? overview.members.find(({ answer }) => answer !== null)
   const reader = overview.members.findLast((member) => member !== leader && member.answer !== null) ?? leader
@@ -20,7 +20,7 @@ export async function quorumWrite(overview: Overview, sessions: Sessions): Promi
   try {
     return await sessions.at(leader, async (session) => {
       // Without the lock, the parent znode may not exist.
-      await createCanary(session, canaryParent(overview.members, LOCK_PARENT), path, data)
+      await createCanary(session, canaryParent(overview.members, OWN_ROOT), path, data)
       const read = await sessions.at(reader, async (other) => {
         await other.sync('/')
         return other.get(path)

@@ -1,0 +1,95 @@
+/* Scheduled checks on a monitoring host, while the operator works on the ensemble from another host. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { LOAD_RULES } from '../../helpers/commands/load-rules.ts'
+import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
+import type { Host, Running } from '../../helpers/hosts/host.ts'
+import { PACKAGE } from '../../helpers/hosts/network.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
+import { until } from '../../helpers/hosts/until.ts'
+
+const LIMIT = { timeout: 400_000 }
+const CHECK = `zkops health check --connect zk1:2181,zk2:2181,zk3:2181 --skip ${LOAD_RULES.join(' ')}`
+
+describeInFull.each([
+  ['the AdminServer', {}],
+  ['only srvr', { 'admin.enableServer': false }],
+])('planned work, seen through %s', (_, properties) => {
+  let ensemble: HostEnsemble
+  let monitor: Host
+  beforeAll(async () => {
+    ensemble = await deployEnsemble({ properties })
+    monitor = await ensemble.network.start('witness', { zkops: PACKAGE })
+  }, LIMIT.timeout)
+  afterAll(() => ensemble?.[Symbol.asyncDispose]())
+
+  /** What cron would mail for the job with this name. */
+  async function mail(job: string, flags = ''): Promise<string> {
+    const { stdout, stderr } = await monitor.run(`${CHECK} --state ${job}.json --changes ${flags}`, { user: 'admin' })
+    return stdout + stderr
+  }
+
+  /** Runs a job without a pause until the command has ended, and once more. */
+  async function mailsDuring(command: Running, job: string, flags = ''): Promise<string> {
+    let hasEnded = false
+    const result = command.result.finally(() => {
+      hasEnded = true
+    })
+    let mails = ''
+    while (!hasEnded) mails += await mail(job, flags)
+    expect(await result).toMatchObject({ exitCode: 0 })
+    return mails + (await mail(job, flags))
+  }
+
+  async function followers(): Promise<number[]> {
+    await ensemble.serving()
+    const leader = await ensemble.leader()
+    return ensemble.ids.filter((id) => id !== leader)
+  }
+
+  /** Starts a roll that stops the member, and then hangs. */
+  async function hangingRoll(id: number, flags: string): Promise<Running> {
+    const exec = "'ssh {host} sudo systemctl stop zookeeper; sleep 600'"
+    const roll = ensemble.spawn(`roll restart --member ${id} --exec ${exec} ${flags} --execute`)
+    await until('the member has stopped', async () => !(await ensemble.isRunning(id)))
+    return roll
+  }
+
+  test('a roll sends no mail, during it or afterwards, and a later restart does', LIMIT, async () => {
+    expect((await mail('busy')) + (await mail('rare')) + (await mail('member', '--member 1'))).toBe('')
+    const roll = ensemble.spawn('roll restart --settle 2s --execute')
+    expect(await Promise.all([mailsDuring(roll, 'busy'), mailsDuring(roll, 'member', '--member 1')])).toEqual(['', ''])
+    expect(await mail('rare')).toBe('')
+
+    await ensemble.restart(await ensemble.leader())
+    await followers()
+    expect(await mail('rare')).toMatch(/event: health\.(leader-changed|elections)/)
+  })
+
+  test('a second member that dies is mailed', LIMIT, async () => {
+    const [restarted, other] = await followers()
+    expect(await mail('second')).toBe('')
+    const roll = await hangingRoll(restarted, '')
+    expect(await mail('second')).toBe('')
+    await ensemble.signal('KILL', other)
+    await until('the quorum is lost', async () => /CRITICAL/.test(await mail('second')))
+    roll.kill('SIGINT')
+    await roll.result
+    await ensemble.start(restarted, other)
+  })
+
+  test.each([
+    ['overruns', '--wait 15s', undefined],
+    ['was killed', '--wait 10m', 'SIGKILL'],
+  ])('a roll that %s excuses nothing for long', LIMIT, async (name, flags, signal) => {
+    const job = name.replace(' ', '-')
+    const [restarted] = await followers()
+    expect(await mail(job)).toBe('')
+    const roll = await hangingRoll(restarted, flags)
+    expect(await mail(job)).toBe('')
+    if (signal) roll.kill(signal)
+    await until('the member is reported', async () => /new: health\.member-down/.test(await mail(job)))
+    if (!signal) roll.kill('SIGINT')
+    await roll.result
+    await ensemble.start(restarted)
+  })
+})
