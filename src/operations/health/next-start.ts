@@ -21,11 +21,8 @@ import { type KnownMember, preflightMembers } from './preflight-members.ts'
 import { checkSecurity, failedCheck } from './start-security.ts'
 
 export interface StartOptions {
-  /**
-   * `launcher` asks only what is pending, and a `diagnosis` reads the data files itself. A `scheduled` check and a
-   * `monitor` reuse the results of earlier runs.
-   */
-  readonly effort: 'launcher' | 'diagnosis' | 'full' | 'scheduled' | 'monitor'
+  /** `launcher` asks only what is pending. A `scheduled` check and a `monitor` reuse the results of earlier runs. */
+  readonly effort: 'launcher' | 'full' | 'scheduled' | 'monitor'
   /** The previous run. Undefined if no state is kept, and then a scheduled check probes only changed inputs. */
   readonly before?: Pick<StoredRun, 'members'> | null | undefined
   readonly signal: AbortSignal
@@ -35,6 +32,8 @@ export interface MemberStart {
   readonly answers: readonly Answer[]
   readonly pending: readonly PendingChange[]
   readonly bootTrial?: Trial | undefined
+  /** The logs that its start replays are not intact. */
+  readonly hasDamagedLogs?: boolean
   /** What the next run may reuse. Only a result without a fault is kept, so a corrected one ends at once. */
   readonly assessment?: StoredAssessment | undefined
 }
@@ -72,7 +71,7 @@ export async function nextStartsOf(
   }
   const [probes, costly, securityAnswers] = await Promise.all([
     Promise.all(dueMembers.map((member) => unlessLate(probe(member), lateProbes))),
-    unlessLate(examineCostly(examinedMembers, members, overview, target, { effort, signal: limited }), undefined),
+    unlessLate(examineCostly(examinedMembers, members, overview, target, limited), undefined),
     effort === 'launcher' ? [] : checkSecurity(members, examinedMembers, target, signal),
   ])
 
@@ -93,7 +92,7 @@ export async function nextStartsOf(
     ])
     const next = nextStartFor(member)
     const pending = kept?.pending ?? (isUnknownStart(next) ? [] : pendingLaunch(member, next))
-    const start = { answers, pending, bootTrial: member.bootTrial }
+    const start = { answers, pending, bootTrial: member.bootTrial, hasDamagedLogs: member.loaded !== undefined }
     if (!isThorough || !member.hasRelease) return { ...start, assessment: kept }
     // A new fault ends what was kept.
     const assessment = assessmentOf(member, start, isUnfinished)
@@ -113,12 +112,12 @@ async function examineCostly(
   members: readonly KnownMember[],
   overview: Overview,
   target: Target,
-  { effort, signal }: StartOptions,
+  signal: AbortSignal,
 ): Promise<{ readonly replays: ReadonlyMap<number, Replay>; readonly answers: readonly Answer[] }> {
   if (dueMembers.length === 0) return { replays: new Map(), answers: [] }
   const { readReplays, replayAnswers } = await import('../preflight/replay.ts')
   const { pathAnswers } = await import('../preflight/running-paths.ts')
-  const voters = effort === 'diagnosis' ? [] : dueMembers.filter((member) => member.votes && isServing(member))
+  const voters = dueMembers.filter((member) => member.votes && isServing(member))
   const [replays, ofPaths] = await Promise.all([
     readReplays(voters, signal),
     pathAnswers(members, overview, target, signal),

@@ -155,6 +155,16 @@ describeInFull('a start that drops writes', () => {
     },
   )
 
+  test('is foreseen by health, doctor and the dry run while the server still runs', async () => {
+    await using site = await singleServer('debian')
+    const log = `${site.layout.settings.dataDir}/version-2/log.1`
+    await site.host(1).must(`dd if=/dev/zero of=${log} bs=4096 seek=4 count=1 conv=notrunc`)
+    expect((await run(site, 'zkops health')).stdout).toMatch(/CRITICAL.*cannot restart/s)
+    expect((await doctor(site, ADDRESS)).cause).toBe('data.save-tree')
+    const { exitCode, stderr } = await run(site, 'zkops roll restart --accept downtime --dry-run --json')
+    expect([exitCode, stderr]).toEqual([5, expect.stringContaining('--remedy data.save-tree')])
+  })
+
   test('after a missing log and a cut snapshot is reported before and after it', async () => {
     await using site = await singleServer('debian', 60)
     await site.stop(1)

@@ -18,6 +18,7 @@ import { earliestMs } from '../../../support/ambiguity.ts'
 import { DAY_MS } from '../../../support/duration.ts'
 import { fileError, ZkopsError } from '../../../support/errors.ts'
 import { registerTemporaryName } from '../../../support/extracted-archives.ts'
+import type { Finding } from '../../../support/finding.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { ParsedTime } from '../../../support/time.ts'
 import { ensureWatchdog } from '../../../support/watchdog.ts'
@@ -110,7 +111,9 @@ export async function collectBundle(options: CollectOptions): Promise<CollectedB
       const member = { ...collected, ...livenessOf(collected.process, checkResult), clockOffsetMs: offsets[i] ?? null }
       if (surveyedMember.problem !== undefined) return member
       const hasDeadThread = checkResult?.hasDeadThread ?? false
-      return { ...member, readReason: readReasonOf(member, { ...period, loggedSign, hasDeadThread }) }
+      const hasDamagedLogs = health.findings.some((finding) => isAboutDamagedLogs(finding, member.id))
+      const readReason = readReasonOf(member, { ...period, loggedSign, hasDeadThread })
+      return { ...member, readReason: readReason ?? (hasDamagedLogs ? ('damage' as const) : undefined) }
     }),
   )
 
@@ -132,7 +135,11 @@ export async function collectBundle(options: CollectOptions): Promise<CollectedB
     })),
     health: {
       status: health.status,
-      findings: health.findings,
+      // The check of the files has the same fault, with its repair.
+      findings: health.findings.filter(
+        (finding) =>
+          ![...fileChecks].some(([id, { fileFaults }]) => fileFaults?.length && isAboutDamagedLogs(finding, id)),
+      ),
       hasQuorum: health.hasQuorum,
       members: observedStates,
     },
@@ -226,3 +233,6 @@ async function saveBundle(directory: string, file: string): Promise<void> {
   checkArchivePath(file)
   await putOwnFile(file, bytes, 0o600)
 }
+
+const isAboutDamagedLogs = ({ member, evidence }: Finding, id: number): boolean =>
+  member === String(id) && evidence?.damagedLogs === true

@@ -46,7 +46,6 @@ export async function checkLive(
     state: live.state,
     readOnly: true,
     omitsDiagnose: true,
-    effort: 'diagnosis',
     onObserved: (members) => observed.push(...members),
     server: undefined,
     // Undefined allows host checks through exec, and false allows none.

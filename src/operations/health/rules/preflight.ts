@@ -3,6 +3,7 @@
  * configuration is usable. The answer "no" is a fault, and "unknown" means that the question was not checked.
  */
 
+import { memberKey } from '../../../ensemble/overview.ts'
 import { type Answer, type FailedAnswer, QUESTIONS, unknownText } from '../../../ensemble/preflight/answer.ts'
 import type { Remedy } from '../../../ensemble/remedies.ts'
 import { isServingVoter } from '../../../ensemble/votes.ts'
@@ -50,7 +51,8 @@ const wasConfigJudged = (answers: readonly Answer[]): boolean =>
 function faultIssue(member: ObservedMember, outcome: FailedAnswer, view: HealthView): Issue {
   const { fault, problem: message, remedy, liveRemedy, starts, stop, inputs } = outcome
   if (stop !== undefined) {
-    const evidence = { fault, answer: 'no', safeToStop: false, onlyCopy: stop.isOnlyCopy }
+    const damagedLogs = view.nextStarts?.get(memberKey(member))?.hasDamagedLogs || undefined
+    const evidence = { fault, answer: 'no', safeToStop: false, onlyCopy: stop.isOnlyCopy, damagedLogs }
     return { member, severity: 'error', message, remedy, evidence, expectedInMaintenance: false }
   }
   return {
