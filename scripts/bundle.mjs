@@ -162,7 +162,8 @@ export default classes
  * of Node's own start, so the commands that run in loops and from monitors get smaller ones.
  */
 const SCRIPTS = {
-  live: /^(health:check|ensemble:(status|metrics)|znode:(ls|get|stat|tree|find|du|watch))$/,
+  znodes: /^znode:(ls|get|stat|tree|find|du|watch)$/,
+  live: /^(health:check|ensemble:(status|metrics))$/,
   files: /^(log:|snapshot:|ensemble:logs$)/,
   zkops: /./,
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ROOT, run } from '../helpers/cli/run.ts'
 
-const MOST_PACKED_BYTES = 4_950_000
+const MOST_PACKED_BYTES = 5_400_000
 const TOP = ['LICENSE', 'README.md', 'bin', 'dist', 'oclif.manifest.json', 'package.json', 'templates']
 /** In dist/. */
 const BUILT = /^dist\/([^.]+\.c?js|docs\/.+\.md|man\/.+\.\d|THIRD-PARTY-LICENSES)$/
