@@ -12,6 +12,7 @@ import { type MemberCopy, onMemberCopies } from '../support/member-copies.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { noProgress, type Progress, type TaskContext } from '../support/progress.ts'
 import { setCommandSignal, shutDown } from '../support/shutdown.ts'
+import { setSudoPasswordSource } from '../support/sudo-password.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
 import { onWarning } from '../support/warn.ts'
 import type { InputNeed } from '../target/default-input.ts'
@@ -30,6 +31,7 @@ import type { LiveFlags } from './flags/live.ts'
 import { resetStartTime } from './flags/time.ts'
 import type { Program, QuickConfig } from './program.ts'
 import { abortOnSignals } from './signals.ts'
+import { chooseSudoSource, takeSudoVariable } from './sudo-password.ts'
 import { exitProcess, isAnyTerminalHungUp } from './terminal/exit.ts'
 import { plainProgress, terminalProgress } from './terminal/progress.ts'
 import { escapingSink, openSink, type Redirection, type Sink, writeAll } from './terminal/stdout.ts'
@@ -114,6 +116,7 @@ export abstract class ZkopsCommand extends Command {
   protected targets = new Resolver(undefined, ZNODE_COMMANDS.test(this.id ?? '') ? 'all' : 'login')
   private readonly reachedPaths = new Set<string>()
   private readonly copies: MemberCopy[] = []
+  private sudoVariable: string | undefined
   private exitsAfterOutput = false
   private isTextOutput = true
   protected isInShell = false
@@ -169,6 +172,7 @@ export abstract class ZkopsCommand extends Command {
 
   // Skips oclif's init, which only sets a user agent and prints deprecation notes from the full configuration.
   protected override async init(): Promise<void> {
+    this.sudoVariable = takeSudoVariable()
     setCommandSignal(this.signal)
     abortOnSignals(this.controller, () => this.interruptPart())
     onWarning((text) =>
@@ -200,6 +204,8 @@ export abstract class ZkopsCommand extends Command {
     onReachedPath((description) => this.recordPath(description, output.flags as OutputFlags))
     onMemberCopies((copies) => this.copies.push(...copies))
     this.targets.selectMember((output.flags as SelectingFlags).member)
+    // The lines of a shell share the password of the shell.
+    if (!this.isInShell) await this.chooseSudoPassword(output.flags as OutputFlags & LiveFlags)
 
     if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
     // An input in an archive is extracted to a temporary file. The output shows its path in the archive instead.
@@ -207,6 +213,12 @@ export abstract class ZkopsCommand extends Command {
     await extractInputs(archiveInputs, output, this.signal, () => this.progress)
     this.sink = rewritingSink(this.output, this.jsonEnabled() || format === 'jsonl' ? 'json' : 'text')
     return output
+  }
+
+  private async chooseSudoPassword(flags: OutputFlags & LiveFlags): Promise<void> {
+    const command = isUnattended(flags) ? undefined : this.controller
+    const file = flags['sudo-password-file']
+    setSudoPasswordSource(await chooseSudoSource({ file, variable: this.sudoVariable, command }))
   }
 
   /** Tells the user, once, about a target that the command line does not name. */

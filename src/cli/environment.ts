@@ -43,6 +43,7 @@ export const ENVIRONMENT: readonly Variable[] = [
     description: 'password for --admin-auth-user; --admin-password-file takes precedence',
     flags: ['admin-auth-user'],
   },
+  { name: 'ZKOPS_SUDO_PASSWORD', description: 'password for sudo; --sudo-password-file takes precedence' },
   {
     name: 'KRB5_CONFIG, KRB5CCNAME',
     description: 'Kerberos configuration file and ticket cache for --jaas',

@@ -6,7 +6,6 @@ import { GET_HOSTS, GET_ROOT } from '../support/advice.ts'
 import { capitalized } from '../support/capitalized.ts'
 import { type Refusal, refusal } from '../support/change.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { quoted } from '../support/shell-words.ts'
 
 type Doubts = MaybeDoubt & Pick<Supervisor, 'doubtRemedy'>
 
@@ -59,11 +58,14 @@ export function sudoRestart(
 
 /** `sudoExec` is the result of `sudoRestart`. */
 export function noRestartError(id: number, doubts: Doubts, sudoExec: string | undefined): ZkopsError {
-  const withSudo =
-    sudoExec === undefined ? '' : `If sudo allows only systemctl, pass --exec ${quoted(sudoExec)}. Otherwise `
-  const alternative = doubts.needsRoot
-    ? withSudo
-    : "Pass --exec 'ssh {host} COMMAND' with the command that restarts it, or "
+  if (doubts.needsRoot && sudoExec !== undefined) {
+    const readings = [
+      { meaning: 'a sudo that allows a shell', flags: ['--sudo'] },
+      { meaning: 'a sudo that allows only systemctl', flags: ['--exec', sudoExec] },
+    ]
+    return new ZkopsError('usage', `server ${id} cannot be restarted: ${whyOf(doubts)}`, { readings })
+  }
+  const alternative = doubts.needsRoot ? '' : "Pass --exec 'ssh {host} COMMAND' with the command that restarts it, or "
   return noCommandError(id, 'restarted', doubts, 'restart (or stop and start)', alternative)
 }
 

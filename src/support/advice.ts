@@ -16,6 +16,9 @@ export const ASK_DOCTOR = 'Run "zkops data doctor" to see the effect on a start,
  */
 export const GET_HOSTS = 'give zkops access to the hosts, as with --connect ssh://HOST --sudo'
 export const GET_ROOT = 'give zkops the rights of root, as with --sudo'
+export const OMIT_SUDO = 'start zkops again without --sudo'
+/** Introduces an optional request, which is left out if the run has that access already. */
+export const TO_CHECK_MORE = '; to check more, '
 export const NEEDS_HOSTS = `${capitalized(GET_HOSTS)}.`
 export const NEEDS_ROOT = `${capitalized(GET_ROOT)}.`
 

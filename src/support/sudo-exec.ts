@@ -1,14 +1,17 @@
 /* Applies --sudo to the `exec` of an inventory, with the result that an address gets. Pure. */
 
-const RUNS_AS_ROOT = /(^|[\s/'"])(sudo|doas)\s/
+const USES_SUDO = /(^|[\s/'"])(sudo|doas)\s/
 /** Options, with a value for those that take one, and then only the destination. */
 const SSH_WITHOUT_COMMAND =
   /^(\S*\/)?ssh( +-\w*[BbcDEeFIiJLlmOoPpQRSWw] +('[^']*'|"[^"]*"|[^\s'"])+| +-\S+)* +[^\s-]\S*$/
 const LOCAL_PROGRAM = /^(\S*\/)?((ba|da)?sh -c|(docker|podman|nerdctl|kubectl|oc) )/
+const AS_OTHER_USER = /(sudo|doas)( +-\w+)* +(-\w*u|--user)/
+
+export const runsAsRoot = (exec: string): boolean => USES_SUDO.test(exec) && !AS_OTHER_USER.test(exec)
 
 /** The same command if it has sudo already. Undefined if it is unknown where sudo belongs. */
 export function execWithSudo(exec: string): string | undefined {
-  if (RUNS_AS_ROOT.test(exec)) return exec
+  if (USES_SUDO.test(exec)) return exec
   if (SSH_WITHOUT_COMMAND.test(exec) && !exec.includes('{command}')) return `${exec} sudo -n sh -c {command}`
   return LOCAL_PROGRAM.test(exec) ? `sudo -n ${exec}` : undefined
 }

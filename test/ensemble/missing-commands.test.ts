@@ -3,7 +3,7 @@ import { serverOf } from '../../src/config/inventory/inventory.ts'
 import { loginHint } from '../../src/ensemble/discovery/ssh-way.ts'
 import { noRestartError, sudoRestart, unlistedError } from '../../src/ensemble/missing-commands.ts'
 import { completedUndo } from '../../src/operations/reconfig/plan/undo-request.ts'
-import { NEEDS_ROOT } from '../../src/support/advice.ts'
+import { NEEDS_ROOT, OMIT_SUDO } from '../../src/support/advice.ts'
 
 const serversWith = (...execs) => execs.map((exec, i) => serverOf({ id: i + 1, host: `zk${i + 1}`, exec }, {}))
 const unit = (name) => ({ doubt: 'reworded', needsRoot: true, rootRestart: `systemctl restart ${name}` })
@@ -26,7 +26,14 @@ test.each([
 
 test('a refusal by sudo is not taken for a host that is down', () => {
   const address = { scheme: 'ssh', host: 'zk1' }
-  expect(loginHint(address, true, 'ssh://zk1 failed: sudo: a password is required')).toContain('omit --sudo')
+  const refusals = [
+    'sudo: a password is required',
+    "Sorry, user me is not allowed to execute '/usr/bin/sh -c true' as root on zk1.",
+    // The wording of sudo-rs 0.2.16.
+    'sudo: interactive authentication is required',
+    "sudo: I'm sorry me. I'm afraid I can't do that.; Use 'sudo --list' to check your permissions.",
+  ]
+  for (const refusal of refusals) expect(loginHint(address, true, `ssh://zk1 failed: ${refusal}`)).toContain(OMIT_SUDO)
   expect(loginHint(address, true, 'ssh://zk1 failed: Connection refused')).toContain('Name another member')
 })
 

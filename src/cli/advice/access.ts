@@ -1,9 +1,9 @@
 /* The one place that says how to get missing access. The answer depends on where the target came from. Pure. */
 
-import { GET_HOSTS, GET_ROOT, SUDO_EXEC } from '../../support/advice.ts'
+import { GET_HOSTS, GET_ROOT, OMIT_SUDO, SUDO_EXEC, TO_CHECK_MORE } from '../../support/advice.ts'
 import { capitalized } from '../../support/capitalized.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { gainsFromSudo } from '../../support/sudo-exec.ts'
+import { gainsFromSudo, runsAsRoot } from '../../support/sudo-exec.ts'
 import type { Invocation } from './invocation.ts'
 import { lineThrough, lineWith, namesMember } from './repeat.ts'
 import { maskUserText, replaceOwnWords } from './user-text.ts'
@@ -23,13 +23,14 @@ const PERMISSION_CODES = [
   'refused.superuser-unknown',
 ]
 const APPLYING_FLAGS = ['--execute', '--yes', '-y']
-const ASKS_FOR_ACCESS = new RegExp(`(${GET_HOSTS}|${GET_ROOT})(\\.$)?`, 'gi')
+const ASKS_FOR_ACCESS = new RegExp(`(${GET_HOSTS}|${GET_ROOT}|${OMIT_SUDO})(\\.$)?`, 'gi')
 const INVENTORY_NAME = /(?<=[Ii]n |of |from |to |[Uu]pdate )zkops\.yaml/
 
 /** Replaces the general requests for access with the way that works for this run. */
 export function withAccessAdvice(text: string, invocation: Invocation): string {
+  if (text === TO_CHECK_MORE + GET_ROOT && hasRoot(invocation)) return ''
   return replaceOwnWords(withInitOffer(text, invocation), invocation, ASKS_FOR_ACCESS, ([, request = '', end]) => {
-    const way = request.endsWith(GET_HOSTS.slice(1)) ? wayToHosts(invocation) : wayToRoot(invocation)
+    const way = wayFor(request, invocation)
     if (way === undefined) return undefined
     const advice = 'instruction' in way ? way.instruction + (end ?? '') : runText(way, end !== undefined)
     return /^[A-Z]/.test(request) ? capitalized(advice) : advice
@@ -48,6 +49,13 @@ function runText({ line, alone }: Extract<Way, { line: string }>, endsText: bool
   const alternative = alone === undefined ? '' : `"${alone}" for this member alone, or for all members`
   if (endsText) return `run${alternative && ` ${alternative}`}: ${line}`
   return `run ${alternative && `${alternative} `}"${line}"`
+}
+
+function wayFor(request: string, invocation: Invocation): Way | undefined {
+  if (request === OMIT_SUDO) {
+    return { line: lineWith([], { ...invocation, argv: invocation.argv.filter((word) => word !== '--sudo') }) }
+  }
+  return request.endsWith(GET_HOSTS.slice(1)) ? wayToHosts(invocation) : wayToRoot(invocation)
 }
 
 function wayToHosts(invocation: Invocation): Way | undefined {
@@ -75,11 +83,16 @@ function wayToHosts(invocation: Invocation): Way | undefined {
   return { line: lineThrough(widerAddress, { ...invocation, argv: words }), alone }
 }
 
+function hasRoot({ selection }: Invocation): boolean {
+  const servers = selection?.servers ?? []
+  return servers.length > 0 && servers.every(({ exec }) => exec !== null && runsAsRoot(exec))
+}
+
 function wayToRoot(invocation: Invocation): Way | undefined {
   const line = lineAsRoot([], invocation)
   if (line !== undefined) return { line }
   const inventory = invocation.selection?.inventory
-  if (inventory !== undefined) {
+  if (inventory !== undefined && !hasRoot(invocation)) {
     return { instruction: `let exec in ${inventory} run as root or as the server's user, as in "${SUDO_EXEC}"` }
   }
   return { instruction: "check the permissions of the user as whom zkops runs on the server's host" }

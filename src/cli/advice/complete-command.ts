@@ -44,7 +44,11 @@ export function completeCommand(printed: PrintedCommand, invocation: Invocation,
   if (command.isForOtherHost && !hasFlag(command.args, 'member')) return forOtherHost(command, invocation)
 
   const targeted = namesOwnTarget(command) ? command.args : withTarget(command, invocation, member)
-  const kept = [...repositoryArguments(command, invocation), ...holdArguments(command, invocation)]
+  const kept = [
+    ...repositoryArguments(command, invocation),
+    ...holdArguments(command, invocation),
+    ...sudoPasswordArguments(command, invocation),
+  ]
   const args = withRequired({ ...command, args: inserted({ ...command, args: targeted }, kept) })
   return commandText({ name: command.name, args }, command.hasSudo ? 'zkops' : programFor(args, invocation))
 }
@@ -126,6 +130,13 @@ function repositoryArguments({ syntax, args }: PrintedCommand, invocation: Invoc
 function holdArguments({ syntax, args }: PrintedCommand, { argv }: Invocation): readonly Argument[] {
   const takesHold = FILE_COMMAND.test(syntax.id) && 'hold' in syntax.flags
   return takesHold && argv.includes('--hold') && !hasFlag(args, 'hold') ? [flagArgument('hold')] : []
+}
+
+/** The next command reaches the same hosts, whose sudo asks again. */
+function sudoPasswordArguments({ syntax, args }: PrintedCommand, { argv }: Invocation): readonly Argument[] {
+  const name = 'sudo-password-file'
+  const file = typedValue(argv, `--${name}`)
+  return file !== undefined && name in syntax.flags && !hasFlag(args, name) ? [flagArgument(name, file)] : []
 }
 
 /** Without a path, the command would work on this host's server instead of the files that the run has read. */

@@ -50,7 +50,12 @@ export const ADDRESS = {
     },
   }),
   sudo: Flags.boolean({
-    summary: "Use sudo, without a prompt, on this host or on the members' hosts.",
+    summary: "Use sudo on this host or on the members' hosts.",
+    helpGroup: 'MEMBER',
+  }),
+  'sudo-password-file': Flags.string({
+    summary: 'File whose first line is the password for sudo (default: ZKOPS_SUDO_PASSWORD, then a prompt).',
+    helpValue: '<file>',
     helpGroup: 'MEMBER',
   }),
 }

@@ -47,6 +47,8 @@ export const LOGIN = {
   'password-file': flag('File whose first line is the password.', '<file>'),
 }
 
+export const SUDO_PASSWORD = { 'sudo-password-file': { ...MEMBERS['sudo-password-file'], ...CONNECTION } }
+
 /** Flags shared by all live commands: the target servers and the credentials. */
 export const LIVE = {
   ensemble: flag('Ensemble in zkops.yaml (default: ZKOPS_ENSEMBLE, then the default or only ensemble).', '<name>'),
@@ -64,6 +66,7 @@ export const LIVE = {
   ...JAVA_CLIENT,
   ...TLS,
   timeout: duration({ summary: 'Timeout per server (default: 5s).', ...CONNECTION }),
+  ...SUDO_PASSWORD,
   ...ADMIN_SERVER,
 }
 
@@ -105,6 +108,7 @@ export const RUNNING = {
   ...JAVA_CLIENT,
   ...TLS,
   timeout: LIVE.timeout,
+  ...SUDO_PASSWORD,
   ...ADMIN_SERVER,
 }
 

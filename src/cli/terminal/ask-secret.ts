@@ -1,11 +1,13 @@
 import { ZkopsError } from '../../support/errors.ts'
 import { openKeyboard } from './keyboard.ts'
 
+export class NoTerminalError extends ZkopsError {}
+
 /** Prompts for a secret without echoing it. Throws `usage` without a terminal. */
 export async function askSecret(question: string, signal: AbortSignal): Promise<string> {
   const keyboard = openKeyboard()
   if (keyboard === undefined) {
-    throw new ZkopsError('usage', 'cannot prompt for the password: no terminal', {
+    throw new NoTerminalError('usage', 'cannot prompt for the password: no terminal', {
       hint: 'Set ZKOPS_PASSWORD or pass --password-file.',
     })
   }

@@ -20,7 +20,7 @@ export interface AdvisedLine {
 const PLACEHOLDER = /( ?)\{([\w,]*)\}/g
 /** Captures the first host of a connect string, without IPv6 brackets, and its port. */
 const FIRST_SERVER = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/
-const ACCESS_FLAG = /^--(sudo|jaas|client-config|tls-\w+)$/
+const ACCESS_FLAG = /^--(sudo(-password-file)?|jaas|client-config|tls-\w+)$/
 const ZKOPS_ONLY_SWITCH = /^(-y|--(yes|execute|dry-run|json))$/
 
 /** Whether the token passes an address with --connect, -c, or another tool's flag that translates to --connect. */

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { example, StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE, liveOptions, SHOWN_MEMBERS } from '../../cli/flags/live.ts'
+import { LIVE, liveOptions, SHOWN_MEMBERS, SUDO_PASSWORD } from '../../cli/flags/live.ts'
 import { TIME_ZONE, time } from '../../cli/flags/time.ts'
 import { type Level, parseLevel } from '../../operations/diagnose/logs/lines.ts'
 import { streamLogs } from '../../operations/diagnose/logs/logs.ts'
@@ -57,6 +57,7 @@ export default class EnsembleLogs extends StreamCommand {
     format: textOrJsonl(),
     ...TIME_ZONE,
     ...{ ensemble, connect, sudo, inventory, timeout },
+    ...SUDO_PASSWORD,
   }
 
   async run(): Promise<void> {

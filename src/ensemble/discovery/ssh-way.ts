@@ -3,6 +3,8 @@
 import { isIP } from 'node:net'
 import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
+import { NEEDS_PASSWORD, NOT_ALLOWED, PASSWORD_FAILED } from '../../net/remote/sudo/refusal.ts'
+import { OMIT_SUDO } from '../../support/advice.ts'
 import { bareAddress, hostAddressText, type SshAddress } from '../../support/host-address.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -13,10 +15,7 @@ import { addressesFor, type FoundServer } from './report.ts'
 /** The errors of ssh, and of a jump host, for a name that does not resolve. */
 const UNRESOLVED = /Could not resolve hostname|Name or service not known|failure in name resolution/
 
-/** The messages of sudo for a user who may not run a shell without a password. */
-const SUDO_REFUSAL = /a password is required|is not allowed to (?:execute|run sudo)|is not in the sudoers file/
-const SUDO_HINT =
-  'The login works, but sudo must allow "sh" without a password on every member. If it allows only systemctl, omit --sudo: a restart then shows how to use it.'
+const SHELL_HINT = `The login works, but sudo must allow "sh" on every member. If it allows only systemctl, ${OMIT_SUDO}.`
 
 const SSH_PORT = 22
 
@@ -52,7 +51,9 @@ function withHostEntry(why: string, host: string, resolved = 'ADDRESS'): string 
 
 export function loginHint(address: SshAddress, sudo: boolean, failure = ''): string {
   const command = sshExec(address, address.host, false)
-  if (sudo && SUDO_REFUSAL.test(failure)) return SUDO_HINT
+  if (sudo && PASSWORD_FAILED.test(failure)) return `Check the password with: ${command} -t sudo -v`
+  // sudo -n also claims to need a password for a command that it does not allow.
+  if (sudo && (NEEDS_PASSWORD.test(failure) || NOT_ALLOWED.test(failure))) return SHELL_HINT
   const check = `if that host is down, or check that this works without a prompt: ${command} ${sudo ? 'sudo -n ' : ''}true`
   if (address.port === undefined || address.port === SSH_PORT) return `Name another member ${check}`
   const byClientPort = quoted(hostAddressText({ ...address, port: undefined, clientPort: address.port }))

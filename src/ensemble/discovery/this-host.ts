@@ -37,7 +37,7 @@ const wayToThisHost = ({ sudo }: Search): Way => ({
   name: 'this host',
   exec: sudo ? 'sudo -n sh -c' : 'sh -c',
   host: hostname(),
-  hint: () => 'Run zkops itself with sudo, which can then ask for a password.',
+  hint: () => 'Run zkops itself with sudo, or omit --sudo.',
 })
 
 /**

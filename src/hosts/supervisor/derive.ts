@@ -41,7 +41,7 @@ export async function deriveActions(
   const choice = chooseSupervisor(installation!, process !== undefined)
   switch (choice.kind) {
     case 'unknown':
-      return { doubt: choice.why }
+      return { doubt: choice.why, ...rootWithoutBus(survey) }
     case 'systemd':
       return { unit: choice.unit }
     case 'init':
@@ -54,6 +54,15 @@ export async function deriveActions(
       return 'doubt' in launch ? launch : fromScript(choice.launcher, launch, subject, signal)
     }
   }
+}
+
+/** Root reaches systemd without D-Bus. For other users, only the unit files suggest a restart to print. */
+function rootWithoutBus({ installation, callerUid }: Survey): MaybeDoubt {
+  const { unitsProblem, undecidedUnits } = installation!
+  if (unitsProblem === undefined || callerUid === 0) return {}
+  const [unit, ...others] = undecidedUnits
+  const isOnlyUnit = unit !== undefined && others.length === 0
+  return { needsRoot: true, rootRestart: isOnlyUnit ? call('systemctl', 'restart', unit.name) : undefined }
 }
 
 /** zkops adds no sudo of its own. */

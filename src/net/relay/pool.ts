@@ -4,6 +4,7 @@ import { hostPort } from '../../support/host-port.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import type { Executor } from '../remote/command.ts'
 import { SESSION_WAIT } from '../remote/shared-ssh.ts'
+import { setTimeLimit } from '../remote/time-limit.ts'
 import { RelayError, type Transport, type TransportUse } from '../transport.ts'
 import { Relay } from './relay.ts'
 
@@ -81,7 +82,7 @@ export class RelayPool {
         fail: (why) => fail(new RelayError(hostPort({ host: this.#host, port }), why)),
       }
       const abort = (): void => fail(interrupted())
-      const timer = setTimeout(() => waiter.fail(this.#lateText()), this.#startMs)
+      const timer = setTimeLimit(() => waiter.fail(this.#lateText()), this.#startMs)
       this.#waiters.push(waiter)
       onAbort(signal, abort)
       this.#dispatch()
@@ -118,7 +119,7 @@ export class RelayPool {
       return this.#failAll((error as Error).message)
     }
     let hasStarted = false
-    const startTimer = setTimeout(() => relay.stop(this.#lateText()), this.#startMs).unref()
+    const startTimer = setTimeLimit(() => relay.stop(this.#lateText()), this.#startMs).unref()
     const finishStart = (): void => {
       hasStarted = true
       this.#isStarting = false

@@ -23,6 +23,8 @@ import { spawnGroup } from '../remote/process-group.ts'
 import { lastLines } from '../remote/run.ts'
 import { packagedScript } from '../remote/script.ts'
 import { openSession, type Session } from '../remote/shared-ssh.ts'
+import { SudoAttempt } from '../remote/sudo/attempt.ts'
+import { withoutPrompts } from '../remote/sudo/prompt.ts'
 import { type Supervision, supervise } from '../remote/supervise.ts'
 import type { Transport, TransportUse } from '../transport.ts'
 import { RelayedSocket } from './relayed-socket.ts'
@@ -51,6 +53,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   readonly #command: Invocation
   readonly #mark = `zkops${randomBytes(8).toString('hex')}`
   readonly #login = new AbortController()
+  #sudo: SudoAttempt | undefined
   /** The session, the child, its supervision and its pipes are set after the login. */
   #session: Session | undefined
   #child: ChildProcess | undefined
@@ -79,7 +82,8 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   }
 
   #open(): void {
-    openSession(this.#command, this.#login.signal)
+    this.#sudo = SudoAttempt.of(this.#command)
+    openSession(this.#sudo?.invocation ?? this.#command, this.#login.signal)
       .then((session) => this.#start(session))
       .catch((error) => this.#fail(`cannot start ${this.#command.program}: ${error.message}`))
   }
@@ -95,10 +99,14 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     this.#child.on('error', (error) => this.#fail(`cannot start ${session.invocation.program}: ${error.message}`))
     this.#supervision = supervise(this.#child)
     this.#pipes = this.#child.stdio.slice(0, 3) as Socket[]
-    const [, stdout, stderr] = this.#pipes as Pipes
+    const [stdin, stdout, stderr] = this.#pipes as Pipes
+    const answerSudo = this.#sudo?.answering(stdin)
     for (const pipe of this.#pipes) pipe.on('error', () => {})
     stdout.on('data', (bytes: Buffer) => this.#onOutput(bytes))
-    stderr.setEncoding('utf8').on('data', (text: string) => this.#onErrorOutput(text))
+    stderr.setEncoding('utf8').on('data', (text: string) => {
+      if (!this.#isGreeted) answerSudo?.(text)
+      this.#onErrorOutput(text)
+    })
     this.#child.on('exit', (code) => {
       const drain = setTimeout(() => setImmediate(() => this.#onExit(code)), DRAIN_MS)
       if (this.#socket === undefined) drain.unref()
@@ -240,18 +248,23 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
 
   async #onExit(code: number | null): Promise<void> {
     const connectionErrors = (await this.#session?.connectionErrors(code)) ?? ''
-    const errors = `${this.#errors}${this.#partialLine}${connectionErrors}`
+    const errors = withoutPrompts(`${this.#errors}${this.#partialLine}${connectionErrors}`)
     const wasRefused = !this.#isGreeted && this.#session?.wasRefused(errors)
     this.#endSession({ isSilent: false })
     for (const pipe of this.#pipes) pipe.destroy()
+    this.hasWaited ||= wasRefused === true
     if (wasRefused) return this.#reopen()
-    const lastOutput = lastLines(errors) || lastLines(this.#banner)
+
+    const neverStarted = !this.#isGreeted && !this.#hasEnded
+    // An interruption ends the wait for the relay too.
+    const outcome = neverStarted ? await this.#sudo?.afterExit(code, errors).catch(() => undefined) : undefined
+    if (outcome?.retries) return this.#reopen()
+    const lastOutput = lastLines(outcome?.problem ?? errors) || lastLines(this.#banner)
     this.#fail(lastOutput.replaceAll(this.#mark, '').trim() || exitText(code))
     clearTimeout(this.#timer)
   }
 
   #reopen(): void {
-    this.hasWaited = true
     this.#errors = ''
     this.#partialLine = ''
     this.#open()

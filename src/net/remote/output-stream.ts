@@ -2,7 +2,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { MAX_WAIT_MS } from '../../support/limits.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import type { RunOptions } from './run.ts'
-import { scriptTimeoutMs } from './time-limit.ts'
+import { scriptTimeoutMs, setTimeLimit } from './time-limit.ts'
 
 export type StreamOptions = Required<Pick<RunOptions, 'onOutput' | 'backlog' | 'signal' | 'timeoutMs'>>
 
@@ -50,7 +50,7 @@ export async function* outputStream(
       while (pieces.length > 0) yield pieces.shift()!
       if (hasEnded) return await ended
       resume()
-      const timer = setTimeout(stall, scriptTimeoutMs())
+      const timer = setTimeLimit(stall, scriptTimeoutMs())
       await new Promise<void>((resolve) => {
         wake = resolve
       })

@@ -43,6 +43,7 @@ export class RunningCommand {
   async complete(): Promise<CommandResult> {
     const { signal } = this.#options
     this.#child.stdout!.on('data', (piece: Buffer) => this.#receiveOutput(piece))
+    this.#child.stderr!.on('data', (piece: Buffer) => this.#options.onErrorOutput?.(piece))
     onAbort(signal, this.#abort)
     try {
       if (signal.aborted) this.#abort()

@@ -121,6 +121,7 @@ async function send(
     outputWaitMs,
     onOutput,
     backlog: options.backlog,
+    hasStarted: () => reader.isOpen,
     isComplete: () => reader.isComplete,
   }
   const outcome = await runCommand(command, runOptions).catch((error) => {

@@ -14,6 +14,7 @@ import { isStandalone, memberKey, type Overview } from '../../ensemble/overview.
 import type { PendingChange } from '../../ensemble/preflight/pending.ts'
 import type { QuorumView } from '../../ensemble/votes.ts'
 import { idOf, type ObserveOptions } from '../../net/observe/model.ts'
+import { timeLimitSignal } from '../../net/remote/time-limit.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { dataFacts, recount } from '../health/data.ts'
@@ -101,7 +102,7 @@ async function pendingByMember(
   const rules = RULES.filter(({ code }) => code === 'health.restart-pending')
   const responding = { ...overview, members: overview.members.filter(({ answer }) => answer !== null) }
   // A host that hangs must not hold back the status.
-  const limited = AbortSignal.any([signal, AbortSignal.timeout(target.timeoutMs)])
+  const limited = AbortSignal.any([signal, timeLimitSignal(target.timeoutMs)])
   const { details } = await collectDetails(responding, target, { rules, local: undefined, signal: limited }).catch(
     (error) => {
       if (signal.aborted || !limited.aborted) throw error

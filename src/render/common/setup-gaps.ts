@@ -3,7 +3,7 @@
  * names the subjects of such checks, with one instruction that would enable more of them.
  */
 
-import { GET_HOSTS, GET_ROOT } from '../../support/advice.ts'
+import { GET_HOSTS, GET_ROOT, TO_CHECK_MORE } from '../../support/advice.ts'
 import { hasReason, reasonText } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS, type SetupGap } from '../../support/setup-gaps.ts'
 import { hiddenText } from './findings.ts'
@@ -72,6 +72,6 @@ export function countsText(
   const parts = counts.length === 0 ? [] : [counts.join(', ')]
   const subjects = new Set(unchecked.map(({ subject }) => subject))
   if (subjects.size > 0) parts.push(`not checked: ${printable([...subjects].join(', '))}`)
-  if (step !== undefined) parts.push(`to check more, ${style.advice(step)}`)
-  return hiddenText(parts.join('; '), style)
+  const advice = step === undefined ? '' : style.advice(`${TO_CHECK_MORE}${step}`)
+  return hiddenText(parts.join('; ') + advice, style)
 }

@@ -4,7 +4,7 @@ import { completeText } from '../../../src/cli/advice/complete.ts'
 import { baseOfConnect } from '../../../src/config/inventory/build-target.ts'
 import { parseConnect } from '../../../src/config/inventory/connect.ts'
 import { hostAddressHint } from '../../../src/ensemble/all-hosts.ts'
-import { NEEDS_HOSTS, NEEDS_ROOT } from '../../../src/support/advice.ts'
+import { GET_ROOT, NEEDS_HOSTS, NEEDS_ROOT, OMIT_SUDO, TO_CHECK_MORE } from '../../../src/support/advice.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
 import { describeSelection } from '../../../src/target/selection.ts'
 import { RUNS } from '../../helpers/cli/invocation.ts'
@@ -72,3 +72,18 @@ test.each(['Set logs in zkops.yaml.', 'In zkops.yaml, set stop.', 'Delete its en
     expect(completeText(text, RUNS.inventory)).toBe(text)
   },
 )
+
+test.each([
+  ['ssh {host} sudo -n sh -c {command}', false],
+  ['ssh {host} sudo -n -u zookeeper sh -c {command}', true],
+  ['ssh {host}', true],
+])('an inventory with the exec %s is asked for root: %s', (exec, isAsked) => {
+  const run = { ...RUNS.inventory, selection: { ...RUNS.inventory.selection, servers: [{ id: 1, exec }] } }
+  expect(completeText(TO_CHECK_MORE + GET_ROOT, run) !== '').toBe(isAsked)
+  expect(/let exec|--sudo/i.test(completeText(NEEDS_ROOT, run))).toBe(isAsked)
+})
+
+test('a sudo that allows no shell leads to the same command without it', () => {
+  const run = { ...RUNS.address, command: 'roll:restart', argv: ['-c', 'ssh://zk4', '--sudo'] }
+  expect(completeText(`Or ${OMIT_SUDO}.`, run)).toBe('Or run: zkops roll restart -c ssh://zk4')
+})

@@ -59,7 +59,7 @@ describeInFull('a member that the inventory lacks', () => {
       [1, 2, 3, 4],
       `chmod -R a+rX ${ensemble.layout.settings.dataDir} $(dirname ${ensemble.layout.config})`,
     )
-    expect(await type('zkops restart 1 -c ssh://zk1 --sudo', 4)).toContain('omit --sudo')
+    expect(await type('zkops restart 1 -c ssh://zk1 --sudo', 4)).toContain('only systemctl, run: zkops')
     const [exec] = /--exec '.*?'/.exec(await type('zkops restart 1 -c ssh://zk1', 2))!
     await type(`zkops restart 1 -c ssh://zk1 ${exec} ${RESTART}`)
   })

@@ -4,7 +4,14 @@ import { example } from '../../../cli/base-command.ts'
 import { ChangeCommand } from '../../../cli/change-command.ts'
 import { defaultAddress } from '../../../cli/default-input.ts'
 import { configFlag } from '../../../cli/flags/common.ts'
-import { CREDENTIAL_FILES, credentialFileOptions, LIVE, LOGIN, loginOptions } from '../../../cli/flags/live.ts'
+import {
+  CREDENTIAL_FILES,
+  credentialFileOptions,
+  LIVE,
+  LOGIN,
+  loginOptions,
+  SUDO_PASSWORD,
+} from '../../../cli/flags/live.ts'
 import { planInit } from '../../../operations/config/inventory/init.ts'
 import type { JobReadiness } from '../../../operations/config/inventory/job-needs.ts'
 import { fmtText } from '../../../render/config/fmt.ts'
@@ -46,6 +53,7 @@ export default class ConfigInventoryInit extends ChangeCommand {
     }),
     connect: { ...LIVE.connect, summary: 'The same as ADDRESS.' },
     sudo: LIVE.sudo,
+    ...SUDO_PASSWORD,
     ...LOGIN,
     ...CREDENTIAL_FILES,
     timeout: LIVE.timeout,

@@ -9,7 +9,7 @@ import { hostKind } from '../../../config/topology.ts'
 import type { FoundTarget, Target } from '../../../ensemble/inventory/target.ts'
 import { type RunningConfig, runningConfig } from '../../../ensemble/running-config.ts'
 import { locateDirectories } from '../../../hosts/survey/locate-directories.ts'
-import { execTimeoutMs } from '../../../net/remote/time-limit.ts'
+import { execTimeoutMs, timeLimitSignal } from '../../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { type Finding, findingFactory } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
@@ -78,7 +78,7 @@ async function directoriesOnHost(
   signal: AbortSignal,
 ): Promise<Partial<InventoryServer>> {
   try {
-    const timedSignal = AbortSignal.any([signal, AbortSignal.timeout(execTimeoutMs(timeoutMs))])
+    const timedSignal = AbortSignal.any([signal, timeLimitSignal(execTimeoutMs(timeoutMs))])
     const { dataDir, dataLogDir } = await locateDirectories(server, timedSignal)
     return { dataDir, dataLogDir: dataLogDir === dataDir ? null : dataLogDir }
   } catch (error) {

@@ -2,6 +2,7 @@
 
 import { lastZxidOf, withoutForeignData } from '../../../ensemble/election.ts'
 import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
+import { timeLimitSignal } from '../../../net/remote/time-limit.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import type { TaskContext } from '../../../support/progress.ts'
 import type { ObservedState } from '../live/present.ts'
@@ -21,7 +22,7 @@ export async function lastZxids(request: ZxidRequest): Promise<ReadonlyMap<numbe
   if (!isOutage || ids.length < 2 || !observed.some(({ state }) => state === 'down')) return new Map()
 
   const { dataReader } = await import('../../data/data-reader.ts')
-  const deadline = AbortSignal.timeout(timeoutMs)
+  const deadline = timeLimitSignal(timeoutMs)
   const read = dataReader(live, { signal: AbortSignal.any([signal, deadline]), progress })
   const readings = await read(ids).catch((error) => {
     const hasTimedOut = deadline.aborted && !signal.aborted
