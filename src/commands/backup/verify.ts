@@ -8,6 +8,7 @@ import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { pointInTimeFlag } from '../../cli/flags/tree.ts'
 import { type VerifyResult, verifyBackups } from '../../operations/backup/verify.ts'
 import { verifyText } from '../../render/backup/backup.ts'
+import { selectorOf } from '../../support/selector.ts'
 
 const DRILL = { helpGroup: 'DRILL', dependsOn: ['drill'] }
 
@@ -15,7 +16,7 @@ export default class BackupVerify extends ZkopsCommand {
   static override summary = 'Verify every object and the digest chain of the backups.'
   static override description = [
     'Check the SHA-256 of every stored object, and replay every restorable range against its digests (3.6 and later). The result lists what is restorable despite any damage. Without --identity, the objects of an encrypted repository are checked but not replayed.',
-    '--drill also starts a temporary sandbox server from the backup, and compares the data, stat and ACL of every znode. It requires Java, and downloads ZooKeeper with Maven unless you pass --zookeeper-home.',
+    "--drill also starts a temporary sandbox server from the backup, and compares the data, stat and ACL of every znode. It requires Java, and runs the members' release, with their jars if zkops reaches a host. Only --zookeeper downloads a release.",
     'Without --repo, backup.repo in zkops.yaml is used; an address (zkops help targets) names no repository. Exits with 1 if anything is damaged or the drill fails.',
   ].join('\n\n')
   static override examples = [
@@ -31,7 +32,7 @@ export default class BackupVerify extends ZkopsCommand {
     ...TIME_ZONE,
     timeline: Flags.integer({ summary: 'Timeline for the drill (default: the newest).', min: 1, ...DRILL }),
     zookeeper: zookeeperRelease({
-      summary: 'ZooKeeper release or release line for the drill (default: the newest).',
+      summary: "ZooKeeper release for the drill, downloaded if needed (default: the members').",
       ...DRILL,
     }),
     'zookeeper-home': directoryFlag({ summary: 'Extracted ZooKeeper distribution for the drill.', ...DRILL }),
@@ -40,9 +41,11 @@ export default class BackupVerify extends ZkopsCommand {
   async run(): Promise<VerifyResult> {
     const { flags } = await this.parse(BackupVerify)
     const { at, timeline, zookeeper, 'zookeeper-home': zookeeperHome } = flags
+    const selector = selectorOf(flags)
+    const target = { hosts: () => this.targets.hostsIfAny(selector), live: () => this.targets.live(selector) }
     const result = await verifyBackups({
       repository: await repositoryOptions(flags, this.targets),
-      drill: flags.drill ? { at, timeline, zookeeper, zookeeperHome } : undefined,
+      drill: flags.drill ? { at, timeline, zookeeper, zookeeperHome, target } : undefined,
       ...this.context,
     })
     if (result.verdict === 'damaged') process.exitCode = ExitCode.Findings

@@ -10,7 +10,6 @@ import type { RequiredProperty } from '../../datadir/write/server-needs.ts'
 import { withMembership } from '../../datadir/write/stored-membership.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import { down, up } from '../../sandbox/ensemble.ts'
-import { locate } from '../../sandbox/locate.ts'
 import { findSandbox } from '../../sandbox/state.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
@@ -21,13 +20,13 @@ import type { TaskContext } from '../../support/progress.ts'
 import { launcherOf } from '../config/joiner/member-files.ts'
 import { launcherTexts } from '../snapshot/build/server-settings.ts'
 import { compareWithBackup } from './drill-compare.ts'
+import type { DrillRelease } from './drill-release.ts'
 import { restoredTree } from './restored-tree.ts'
 
 export interface DrillOptions extends TaskContext {
   readonly at: PointInTime | undefined
   readonly timeline: number | undefined
-  readonly zookeeper: string | undefined
-  readonly zookeeperHome: string | undefined
+  readonly release: DrillRelease
 }
 
 /** Sessions, containers and TTL znodes must not expire while the trees are compared. */
@@ -37,7 +36,7 @@ const START_TIMEOUT_MS = 600_000
 /** The sandbox is removed afterwards. Throws `environment.*`, `server.*`, and as `restoredTree` does. */
 export async function drill(catalog: Catalog, options: DrillOptions): Promise<Check> {
   const { signal, progress } = options
-  const installation = await locate({ version: options.zookeeper, home: options.zookeeperHome, progress, signal })
+  const { installation, origin } = options.release
   const scratch = await temporaryDirectory('zkops-drill-', tmpdir())
   const output = join(scratch.directory, 'data')
   const request = { ...options, at: options.at ?? {}, output, zookeeper: installation.version, acceptLoss: false }
@@ -71,7 +70,8 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
     try {
       const { count, difference } = await compareWithBackup(sandbox, fetched, options)
       const settings = flags.length === 0 ? '' : ` with ${flags.join(' ')}`
-      const server = `ZooKeeper ${installation.version} started from ${hex64(draft.content.zxid)}${settings}`
+      const source = origin === undefined ? '' : ` (${origin})`
+      const server = `ZooKeeper ${installation.version}${source} started from ${hex64(draft.content.zxid)}${settings}`
       const outcome =
         difference === undefined
           ? ` and serves the same data, stats and ACLs for ${plural(count, 'znode')}`

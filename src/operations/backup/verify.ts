@@ -6,19 +6,21 @@ import { timelineFindings } from '../../backup/history-findings.ts'
 import { liveTimelines, multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
+import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import type { Check } from '../../support/change.ts'
 import { isCode, isKind } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import type { DrillOptions } from './drill.ts'
+import type { ReleaseRequest } from './drill-release.ts'
 import { summaryOf, type TimelineSummary } from './summary.ts'
 import { checkChains } from './verify-chains.ts'
 import { auditObjects, damageFindings, objectsCheck, unreferencedFindings } from './verify-objects.ts'
 
 export interface VerifyOptions extends TaskContext {
   readonly repository: RepositoryOptions
-  readonly drill: Omit<DrillOptions, keyof TaskContext> | undefined
+  readonly drill: (Pick<DrillOptions, 'at' | 'timeline'> & ReleaseRequest) | undefined
 }
 
 export interface VerifyResult {
@@ -52,8 +54,9 @@ export async function verifyBackups(options: VerifyOptions): Promise<VerifyResul
 
 async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyResult> {
   const { repository } = catalog
-  // Fail on an unusable key before the long check of the objects.
+  // Fail on an unusable key or a missing release before the long check of the objects.
   if (repository.readable || options.drill !== undefined) await repository.decryption()
+  await using drill = await prepareDrill(options)
   const audit = await auditObjects(catalog, options)
   const { excludedKeys } = audit
   const chain = await checkChains(catalog, excludedKeys, options)
@@ -75,7 +78,7 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
     findings.push(backupFinding('backup.not-restorable', 'error', 'the repository contains no completed backup'))
   }
 
-  const verified = [objectsCheck(audit), chain.check, ...(await runDrills(catalog, liveIds, options))]
+  const verified = [objectsCheck(audit), chain.check, ...(await runDrills(catalog, liveIds, drill))]
   return {
     repository: repository.store.location,
     verdict: hasError(findings) || verified.some(({ ok }) => ok === false) ? 'damaged' : 'valid',
@@ -85,6 +88,24 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
     timelines: await Promise.all(histories.map(({ id, history }) => summaryOf(catalog, id, history, options.signal))),
     verified,
     findings,
+  }
+}
+
+/** Disposing of the result removes any copied jars. */
+async function prepareDrill({
+  drill,
+  signal,
+  progress,
+}: VerifyOptions): Promise<(DrillOptions & AsyncDisposable) | undefined> {
+  if (drill === undefined) return undefined
+  const { drillRelease } = await import('./drill-release.ts')
+  const jars = await temporaryDirectory('zkops-jars-')
+  try {
+    const release = await drillRelease(drill, jars.directory, { signal, progress })
+    return { at: drill.at, timeline: drill.timeline, release, signal, progress, [Symbol.asyncDispose]: jars.remove }
+  } catch (error) {
+    await jars.remove()
+    throw error
   }
 }
 
@@ -108,12 +129,12 @@ function adjustFindings(findings: readonly Finding[], isLive: boolean, replayFin
 async function runDrills(
   catalog: Catalog,
   liveIds: readonly number[],
-  { drill, signal, progress }: VerifyOptions,
+  drill: DrillOptions | undefined,
 ): Promise<Check[]> {
   if (drill === undefined) return []
   const checks: Check[] = []
   for (const timeline of timelinesToDrill(drill, liveIds)) {
-    checks.push(await runDrill(catalog, { ...drill, timeline, signal, progress }))
+    checks.push(await runDrill(catalog, { ...drill, timeline }))
   }
   return checks
 }
