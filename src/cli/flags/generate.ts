@@ -88,7 +88,7 @@ export const MACHINE = {
   cores: Flags.integer({ summary: 'CPU cores of each machine.', min: 1 }),
   'log-device-size': size({ summary: 'Capacity of the transaction log device.' }),
   detect: Flags.boolean({
-    summary: 'Detect memory, cores and log device on this machine. Explicit flags take precedence.',
+    summary: 'Size for the smallest member, or with --server for this machine. Explicit flags take precedence.',
   }),
 }
 

@@ -23,13 +23,14 @@ import {
   LOG_DEVICES,
 } from '../../operations/config/generate/generate.ts'
 import { readSuperuser } from '../../operations/config/generate/superuser.ts'
+import { detectedText } from '../../render/config/detected.ts'
 import { explainedText, groupedDiffsText, groupedPlan, nextStepsText } from '../../render/config/generate.ts'
 import { ZkopsError } from '../../support/errors.ts'
 
 export default class ConfigGenerate extends ChangeCommand {
   static override summary = 'Generate zoo.cfg, deployment files and scheduled backup jobs.'
   static override description =
-    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. A comment explains each value. With --install, the hosts of --inventory or --connect are checked, installed, started and verified.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nWithout --profile, only the jobs and monitoring files of --with are written, for the ensemble of this host, an address or an inventory. The servers keep their configuration.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
+    'Write a directory for each member with zoo.cfg, the dynamic file, myid, java.env, a systemd unit, a logging configuration and an install script. Running members get only zoo.cfg, java.env and myid. With --install, the hosts of --inventory or --connect are checked, installed, started and verified.\n\n--reconfig prepares the ensemble for "zkops reconfig add" and protects it with a superuser. --with adds files for Compose, Kubernetes, Prometheus, Nagios, cron and systemd timers, and --repo adds backup jobs. Containers also get a zkops.yaml. Templates in ~/.config/zkops/templates override the built-in ones.\n\nWithout --profile, only the jobs and monitoring files of --with are written, for the ensemble of this host, an address or an inventory. The servers keep their configuration.\n\nThe output is linted first. Nothing is written (exit 5) if a server could not start with it, or if it replaces files whose membership cannot safely change to the new one by restarts. Changes are shown as a diff, the old files are kept, and the steps that deploy them are printed.'
   static override examples = [
     example(
       'Generate three members with 8 GiB of memory and an SSD for the logs.',
@@ -127,19 +128,20 @@ export default class ConfigGenerate extends ChangeCommand {
       const installer = await import('../../operations/install/generate.ts')
       return installer.planInstalled(resolvedOptions, (await installOptions(flags, this.targets, this.context))!)
     }
-    const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(
+    const { change, diffs, members, evidence, next, isUpdate, detected } = await generateConfig(
       options,
       dataSource,
       install ? planInstalled : undefined,
     )
 
     const { style } = this.stdoutTerminal
+    this.print(detectedText(detected))
     if (flags.explain) this.print(explainedText(members, evidence, style))
     this.print(groupedDiffsText(diffs, style))
     const plan = this.jsonEnabled() || install ? change.plan : groupedPlan(change.plan, flags.output!, style)
     const result = await this.change({ ...change, plan }, flags)
     this.print(nextStepsText(this.completed({ next }).next, isUpdate))
-    return flags.explain ? { ...result, next, members, evidence } : { ...result, next }
+    return { ...result, next, ...(flags.detect && { detected }), ...(flags.explain && { members, evidence }) }
   }
 
   private async generateJobs(

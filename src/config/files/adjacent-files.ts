@@ -6,6 +6,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative } from 'node:path'
 import type { Finding } from '../../support/finding.ts'
+import { textOrEmptySync } from '../../support/text-or-empty.ts'
 
 interface AdjacentFiles {
   readonly pathOverrides: ReadonlyMap<string, string>
@@ -43,9 +44,12 @@ export function adjacentFiles(
 /** Detects a generated member directory that is not installed. Its paths may belong to another server on this machine. */
 function isStaged(directory: string, dynamicFile: string | undefined): boolean {
   if (!existsSync(join(directory, 'myid'))) return false
-  // Without a dynamic file, the generated install script is the only sign. With one, the directory is staged if its
-  // copy is not the file that zoo.cfg refers to.
-  if (dynamicFile === undefined) return existsSync(join(directory, 'install.sh'))
+  // Without a dynamic file, the signs are the install script, and a directory that is named after its id. With one, the
+  // directory is staged if its copy is not the file that zoo.cfg refers to.
+  if (dynamicFile === undefined) {
+    const isNamedAfterId = textOrEmptySync(join(directory, 'myid')).trim() === basename(directory)
+    return isNamedAfterId || existsSync(join(directory, 'install.sh'))
+  }
   const copy = join(directory, basename(dynamicFile))
   if (!isAbsolute(dynamicFile) || !existsSync(copy)) return false
   return !existsSync(dynamicFile) || realpathSync(dynamicFile) !== realpathSync(copy)

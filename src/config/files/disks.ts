@@ -13,21 +13,34 @@ export function backingDisks(sysfsPath: string): readonly string[] {
   return names.length === 0 ? [disk] : [...new Set(names.flatMap((name) => backingDisks(join(slaves, name))))]
 }
 
+/** What sysfs says about one disk. */
+export interface DiskReport {
+  readonly path: string
+  /** The content of queue/rotational. */
+  readonly rotational: string
+  /** The vendor and the model. */
+  readonly product: string
+}
+
 /** Reports whether any backing disk spins. Returns null if that is unknown. */
 export function isRotational(sysfsPath: string): boolean | null {
-  const rotationalFlags = backingDisks(sysfsPath).map((disk) => {
-    const flag = textOrEmptySync(join(disk, 'queue/rotational')).trim()
-    if (flag === '0') return false
-    return flag === '1' && !isVirtual(disk) ? true : null
-  })
-  if (rotationalFlags.includes(true)) return true
-  return rotationalFlags.length === 0 || rotationalFlags.includes(null) ? null : false
+  return rotationOf(backingDisks(sysfsPath).map(readDisk))
+}
+
+function readDisk(path: string): DiskReport {
+  const product = ['vendor', 'model'].map((name) => textOrEmptySync(join(path, 'device', name))).join(' ')
+  return { path, rotational: textOrEmptySync(join(path, 'queue/rotational')).trim(), product }
+}
+
+/** Like `isRotational`, for the disks of any machine. */
+export function rotationOf(disks: readonly DiskReport[]): boolean | null {
+  if (disks.some((disk) => disk.rotational === '1' && !isVirtual(disk))) return true
+  return disks.length > 0 && disks.every(({ rotational }) => rotational === '0') ? false : null
 }
 
 /** Hypervisors report virtual disks as rotational regardless of the storage behind them. */
-function isVirtual(disk: string): boolean {
-  const product = ['vendor', 'model'].map((name) => textOrEmptySync(join(disk, 'device', name))).join(' ')
+function isVirtual({ path, product }: DiskReport): boolean {
   return (
-    /^(x?vd|loop|[nr]bd)/.test(basename(disk)) || disk.includes('/virtio') || /QEMU|VMware|VBOX|Virtual/i.test(product)
+    /^(x?vd|loop|[nr]bd)/.test(basename(path)) || path.includes('/virtio') || /QEMU|VMware|VBOX|Virtual/i.test(product)
   )
 }

@@ -38,7 +38,7 @@ export const GENERATE_FINDINGS = {
     summary: 'The device type of dataLogDir is unknown.',
     cause: 'The profile requires a dedicated device, and neither --log-device nor --detect identified it.',
     evidence: 'The directory, and the device type that the profile requires.',
-    remedy: 'Pass --log-device, or run with --detect on the member itself.',
+    remedy: 'Pass --log-device, or --detect with the address of a member.',
     source: 'deployment guide: a dedicated transaction log device',
   },
   'generate.log-device-shared': {

@@ -6,7 +6,7 @@ import type { NewMember } from './members.ts'
 import { directMemory, heapSize } from './memory.ts'
 import { MIB } from './sizing.ts'
 
-const COLLECTOR = /^-XX:\+Use\w+GC$/
+export const COLLECTOR = /^-XX:\+Use\w+GC$/
 
 /** The values of --jvm-flag come last, and replace those of the same name. Java accepts only one collector. */
 export function jvmValues(member: NewMember, inputs: ValueInputs): readonly GeneratedValue[] {

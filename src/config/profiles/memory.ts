@@ -142,10 +142,8 @@ function availableHeap(profile: Profile, facts: SizingFacts): number {
 }
 
 function capacityText(heapBytes: number): string {
-  const znodes = Math.max(
-    0,
-    Math.floor((heapBytes / HEAP_HEADROOM - BASE_LIVE_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD)),
-  )
+  const znodes = Math.floor((heapBytes / HEAP_HEADROOM - BASE_LIVE_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD))
+  if (znodes <= 0) return 'enough only for a small tree and few clients'
   return `enough for about ${znodes} znodes of ${BYTES_PER_ZNODE} B`
 }
 

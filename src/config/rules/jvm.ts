@@ -45,7 +45,8 @@ function intendedProperty(key: string, spec: KeySpec | undefined): string | null
 /** A removed option is an error if the Java version is known to reject it, and a warning if that is unknown. */
 function* removedOptions(jvm: JvmEnv, { release, facts }: LintContext): Generator<MemberIssue> {
   if (jvm.removed.length === 0) return
-  const installedJava = jvm.java === null ? undefined : facts.host?.javaVersion?.(jvm.java)
+  const localJava = jvm.java === null ? undefined : facts.host?.javaVersion?.(jvm.java)
+  const installedJava = facts.java ?? localJava
   const oldestJava = oldestPossibleJava(installedJava, release)
   // `removed` is empty if this switch is set, but it could still be among flags that were not evaluated.
   const mayBeIgnored = !isFlagKnown(jvm, '-XX:+IgnoreUnrecognizedVMOptions')

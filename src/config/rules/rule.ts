@@ -39,6 +39,8 @@ export interface Facts {
   readonly directories: ReadonlyMap<string, DirectoryFacts>
   /** The machine that zkops runs on. */
   readonly host: HostFacts | null
+  /** The major version of the Java that the members run on other machines. */
+  readonly java?: number | undefined
   /** Failure domain (rack, zone, site) by member id. */
   readonly zones: ReadonlyMap<bigint, string>
   /** Addresses that host names resolve to. */

@@ -2,9 +2,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { NO_FACTS } from '../../../src/config/profiles/facts.ts'
-import { detect, detectedFacts, logDeviceOf } from '../../../src/operations/config/generate/detect.ts'
+import { deviceFacts, readMounts } from '../../../src/config/files/devices.ts'
+import { readMachine } from '../../../src/hosts/machine.ts'
+import { detect, localHardware } from '../../../src/operations/config/generate/detect.ts'
+import { logDeviceFacts } from '../../../src/operations/config/generate/detected.ts'
 import { latencyOf } from '../../../src/operations/config/generate/fsync.ts'
+import { regenerator } from '../../helpers/commands/config-generate.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-detect-'))
 afterAll(() => rmSync(stage, { recursive: true }))
@@ -45,22 +48,27 @@ test.runIf(linux)('the detected resources match the system', async () => {
   expect(seen.java?.version).toMatch(/^\d+/)
 })
 
-test('flags take precedence over detected facts', () => {
-  expect(
-    detectedFacts({ ...NO_FACTS, ramBytes: 5, cores: 7, logDevice: 'nvme', logDeviceBytes: 9 }, stage, stage),
-  ).toEqual({
-    ...NO_FACTS,
-    ramBytes: 5,
-    cores: 7,
-    logDevice: 'nvme',
-    logDeviceBytes: 9,
-  })
-  const facts = detectedFacts(NO_FACTS, join(stage, 'data'), join(stage, 'log'))
-  // neither directory is there yet, and both will lie on the same disk
-  expect(facts.logDevice).toBe('shared')
-  expect(facts.ramBytes).toBeGreaterThan(2 ** 28)
+test('flags take precedence over detected facts', async () => {
+  const facts = { ramBytes: 2 ** 30, cores: 7, logDevice: 'nvme', logDeviceBytes: 2 ** 40 } as const
+  const { plan } = await regenerator({ detect: true, facts }).generate('1')
+  expect(plan.base.facts).toMatchObject(facts)
+})
+
+test('directories that do not exist yet are on the disk of their parent', () => {
+  const hardware = localHardware(join(stage, 'data'), join(stage, 'log'))
+  expect(hardware.logDevice).toBe('shared')
+  expect(hardware.ramBytes).toBeGreaterThan(2 ** 28)
 })
 
 test.runIf(linux)('tmpfs has no device type', () => {
-  expect(logDeviceOf('/', '/dev/shm/zookeeper-log')).toBe(null)
+  expect(localHardware('/', '/dev/shm/zookeeper-log').logDevice).toBe(null)
+})
+
+test.runIf(linux)('the script for members sees this machine as the local detection does', async () => {
+  const executor = { id: 1, host: 'localhost', zone: null, config: null, exec: null, dataDir: null, dataLogDir: null }
+  const directories = [join(stage, 'data'), '/dev/shm/zookeeper-log']
+  const { cores, volumes } = await readMachine(executor, { pid: undefined, directories, signal })
+  const { ramBytes: _, ...local } = localHardware(...directories)
+  expect({ cores, ...logDeviceFacts(...volumes) }).toEqual(local)
+  expect(volumes[0].disks).toEqual(deviceFacts(stage, readMounts()).disks)
 })

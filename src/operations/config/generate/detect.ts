@@ -6,17 +6,15 @@ import { delimiter, dirname, join } from 'node:path'
 import { cgroupLimits } from '../../../config/files/cgroup.ts'
 import { type DeviceFacts, deviceFacts, nearestExisting, readMounts } from '../../../config/files/devices.ts'
 import { hostFacts } from '../../../config/files/host-facts.ts'
-import type { LogDevice, SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding } from '../../../config/profiles/findings.ts'
-import { NETWORK_KINDS } from '../../../config/rules/durability.ts'
 import { DEFAULT_SWAPPINESS } from '../../../config/rules/memory.ts'
-import { isDedicated } from '../../../config/rules/storage.ts'
 import { attempt } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { fileSystemOf } from '../../../support/free-space.ts'
 import { textOrEmptySync } from '../../../support/text-or-empty.ts'
 import type { BlockDevice } from './block-devices.ts'
 import { blockDevices } from './block-devices.ts'
+import { type Hardware, logDeviceFacts } from './detected.ts'
 import { type FsyncLatency, probeFsync } from './fsync.ts'
 
 export interface DetectResult {
@@ -63,30 +61,11 @@ export async function detect(probe: string | undefined, signal: AbortSignal): Pr
   return { ...machine, findings: [...detectFindings(machine)] }
 }
 
-/** Implements generate --detect: fills in any facts not set by flags with values detected on this machine. */
-export function detectedFacts(facts: SizingFacts, dataDir: string, logDir: string | null): SizingFacts {
-  const { totalBytes } = fileSystemOf(nearestExisting(logDir ?? dataDir))
-  return {
-    ...facts,
-    ramBytes: facts.ramBytes ?? hostFacts().ramBytes,
-    cores: facts.cores ?? usableCores(),
-    logDevice: facts.logDevice ?? logDeviceOf(dataDir, logDir ?? dataDir),
-    logDeviceBytes: facts.logDeviceBytes ?? totalBytes,
-  }
-}
-
-export function logDeviceOf(dataDir: string, logDir: string): LogDevice | null {
-  const { fileSystem, rotational, disks } = deviceOf(logDir)
-  if (fileSystem !== null && NETWORK_KINDS.test(fileSystem)) return 'network'
-  if (detectDedicated(dataDir, logDir) === false) return 'shared'
-  if (rotational === null) return null
-  if (rotational) return 'hdd'
-  return disks.every((disk) => disk.startsWith('nvme')) ? 'nvme' : 'ssd'
-}
-
-/** Whether the log device is dedicated, by the same rule as `config lint --check-files`. Null if unknown. */
-export function detectDedicated(dataDir: string, logDir: string): boolean | null {
-  return isDedicated(deviceOf(dataDir), deviceOf(logDir))
+/** Implements generate --detect with --server, which names no host to read. */
+export function localHardware(dataDir: string, logDir: string): Hardware {
+  const { totalBytes } = fileSystemOf(nearestExisting(logDir))
+  const device = logDeviceFacts(deviceOf(dataDir), { ...deviceOf(logDir), totalBytes })
+  return { ramBytes: hostFacts().ramBytes, cores: usableCores(), ...device }
 }
 
 function deviceOf(directory: string): DeviceFacts {

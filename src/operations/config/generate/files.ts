@@ -7,6 +7,7 @@ import type { NewMember } from '../../../config/profiles/members.ts'
 import { PURGE_JOB_COMMENT, PURGE_JOB_REASON } from '../../../config/purge-job.ts'
 import type { Release } from '../../../config/release.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
+import { mergedJavaEnv } from './adopted-java-env.ts'
 import {
   APACHE_LAUNCHER,
   DEFAULT_USER,
@@ -34,6 +35,8 @@ export interface ConfInputs {
   readonly values: readonly GeneratedValue[]
   /** Absent in containers. */
   readonly zookeeperHome?: string
+  /** The text of the java.env of a member that already runs. */
+  readonly javaEnv?: string | undefined
 }
 
 export interface FileInputs extends Omit<ConfInputs, 'label'>, HostSoftware {
@@ -53,7 +56,7 @@ export function confFileNames(release: Release, zookeeperHome?: string): readonl
 }
 
 /** Renders the files that a server reads at startup. */
-export function confFiles({ release, profile, label, values, zookeeperHome }: ConfInputs): readonly NewFile[] {
+export function confFiles({ release, profile, label, values, zookeeperHome, javaEnv }: ConfInputs): readonly NewFile[] {
   const valuesIn = (destination: GeneratedValue['place']) => values.filter((value) => value.place === destination)
   // ZooKeeper 3.4 has no dynamic file, so its groups and weights belong in zoo.cfg.
   const zooCfgText = formatWithComments(
@@ -75,12 +78,22 @@ export function confFiles({ release, profile, label, values, zookeeperHome }: Co
         .map(({ key, value }) => formatEntry(key, value))
         .join('\n'),
     },
-    'java.env': { flags: formatWithComments(valuesIn('java.env'), flagLine) },
   }
   return confFileNames(release, zookeeperHome).map((name) => ({
     name,
-    text: rendered(`config/${name}`, templateValues[name] ?? {}),
+    text:
+      name === 'java.env'
+        ? javaEnvText(valuesIn('java.env'), javaEnv)
+        : rendered(`config/${name}`, templateValues[name] ?? {}),
   }))
+}
+
+/** The first line of a new member sets SERVER_JVMFLAGS. A running member keeps the flags of its own file and of its unit. */
+function javaEnvText(values: readonly GeneratedValue[], ownText: string | undefined): string {
+  const lines = formatWithComments(values, (value, i) => flagLine(value, i > 0 || ownText !== undefined))
+  const text = rendered('config/java.env', { flags: lines })
+  const flags = values.map(({ key, value }) => key + value)
+  return ownText === undefined ? text : mergedJavaEnv(ownText, text, flags)
 }
 
 /** The unit's name contains the id only if several members share the host, in which case `onHost` is not null. */
@@ -125,10 +138,10 @@ function formatWithComments(
   return values.map((value, i) => `# ${value.why}\n${formatLine(value, i)}`).join('\n\n')
 }
 
-/** One line of java.env. The first line sets SERVER_JVMFLAGS, and the others append to it. */
-function flagLine({ key, value }: GeneratedValue, i: number): string {
+/** One line of java.env. */
+function flagLine({ key, value }: GeneratedValue, appends: boolean): string {
   // Java does not start without the GC log's directory, and zkEnv.sh sets the default of ZOO_LOG_DIR only after reading
   // java.env. A flag that uses the variable is therefore added only if the variable is set.
   const flag = value.startsWith('$ZOO_LOG_DIR/') ? `\${ZOO_LOG_DIR:+${key}${value}}` : key + value
-  return `SERVER_JVMFLAGS="${i === 0 ? '' : '$SERVER_JVMFLAGS '}${flag}"`
+  return `SERVER_JVMFLAGS="${appends ? '$SERVER_JVMFLAGS ' : ''}${flag}"`
 }

@@ -8,14 +8,14 @@
  * 5. The differences decide the steps that deploy the files (deployment/).
  *
  * In an empty directory, the same profile, options and templates give the same bytes anywhere, unless --detect reads
- * this machine, or the inventory's members already run with files of their own (adopted.ts).
+ * the hardware, or the members already run with files of their own (from-members.ts).
  * Only the data directories, the immutable fields of a deployment and the user's zkops.yaml are kept from replaced files.
  */
 
 import { join } from 'node:path'
 import { createWriteChange, type Draft, diffOf, draftOf, type PlannedFiles } from '../../../change/files/write.ts'
 import type { TargetBase } from '../../../config/inventory/build-target.ts'
-import { displaySettingValue, type Member } from '../../../config/member.ts'
+import { displaySettingValue } from '../../../config/member.ts'
 import { generateFindings } from '../../../config/profiles/check-machine.ts'
 import type { SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding } from '../../../config/profiles/findings.ts'
@@ -26,8 +26,9 @@ import { redactConfigLines } from '../../../config/shown-lines.ts'
 import type { SavedEnsemble } from '../../../ensemble/inventory/saved.ts'
 import { type ChangeResult, type PlanResult, type Refusal, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { adoptedMembers } from './adopted.ts'
+import type { AdoptedMember } from './adopted.ts'
 import { planDeployment } from './deployment/plan.ts'
+import { type DetectedMember, newestJava, withWorstLogDevice } from './detected.ts'
 import { repositoryFindings } from './extras/backup-jobs.ts'
 import type { ExtraRequest } from './extras/index.ts'
 import { isConfigMap } from './extras/kubernetes-secret.ts'
@@ -36,7 +37,7 @@ import type { FromDataOptions } from './from-data.ts'
 import type { InventoryMembers } from './from-inventory.ts'
 import { lintOutput, startRefusal } from './lint-output.ts'
 import { CONFIG_MAP } from './membership/lists.ts'
-import { renderEnsemble } from './render-ensemble.ts'
+import { outputFiles, renderEnsemble } from './render-ensemble.ts'
 import { definedFacts, resolveOptions } from './resolve.ts'
 import type { Installer } from './service.ts'
 import { staleFileFindings } from './stale-files.ts'
@@ -68,7 +69,9 @@ export interface GenerateOptions extends ExtraRequest {
   readonly javaHomes?: ReadonlyMap<number, string>
   /** Set by --install: the launcher of hosts that have Kafka, but no zkServer.sh. */
   readonly kafkaLauncher?: string
-  readonly adopted?: ReadonlyMap<bigint, Member> | undefined
+  readonly adopted?: ReadonlyMap<bigint, AdoptedMember> | undefined
+  /** What --detect has read from the members. */
+  readonly detected?: readonly DetectedMember[] | undefined
   readonly facts: GivenFacts
   readonly dataDir: string
   /** The user has not passed --data-dir. */
@@ -82,7 +85,7 @@ export interface GenerateOptions extends ExtraRequest {
   readonly set: readonly string[]
   readonly heap?: string | undefined
   readonly jvmFlags?: readonly string[] | undefined
-  /** Detects any facts not set by flags from this machine. */
+  /** Detects any facts not set by flags: on the members of an address or an inventory, or else on this machine. */
   readonly detect: boolean
   /** The name of the ensemble, which is used in the names of generated resources. */
   readonly name: string
@@ -109,6 +112,8 @@ export interface Generated extends PlannedFiles {
   readonly next: readonly string[]
   /** The steps assume that the replaced files are in use. */
   readonly isUpdate: boolean
+  /** @description What --detect read from each member; null is unknown. The files are sized for the smallest. */
+  readonly detected: readonly DetectedMember[]
   readonly installers: readonly Installer[]
   readonly release: Release
   /** --log-device, or else the profile, says that the logs have a disk of their own. */
@@ -116,15 +121,22 @@ export interface Generated extends PlannedFiles {
 }
 
 /** The change, the next steps, and what --explain adds. */
-export type ExplainedResult = (PlanResult | ChangeResult) & Partial<Pick<Generated, 'members' | 'evidence' | 'next'>>
+export type ExplainedResult = (PlanResult | ChangeResult) &
+  Partial<Pick<Generated, 'members' | 'evidence' | 'next' | 'detected'>>
 
-/** Reads any facts not set by flags from the data directory, if one is given. Throws `usage`, `input.*`. */
+/** Reads any facts not set by flags from the members, and from the data directory if one is given. Throws `usage`, `input.*`. */
 export async function generateConfig(
   options: GenerateOptions,
   { location, ...readOptions }: Omit<FromDataOptions, 'location'> & { readonly location: string | undefined },
-  plan = async (completedOptions: GenerateOptions): Promise<Generated> =>
-    planGenerate({ ...completedOptions, adopted: await adoptedMembers(completedOptions, readOptions.signal) }),
+  planInstalled?: (completedOptions: GenerateOptions) => Promise<Generated>,
 ): Promise<Generated> {
+  const plan = async (givenOptions: GenerateOptions): Promise<Generated> => {
+    const planFiles = planInstalled ?? planGenerate
+    if ((options.found ?? options.saved) === undefined) return planFiles(givenOptions)
+    const { withMembers } = await import('./from-members.ts')
+    const isInstallation = planInstalled !== undefined
+    return planFiles(await withMembers(givenOptions, { isInstallation, signal: readOptions.signal }))
+  }
   if (location === undefined) return plan(options)
   // Load the tree code only if there is a data directory to read.
   const { factsFromData } = await import('./from-data.ts')
@@ -141,10 +153,14 @@ export function planGenerate(options: GenerateOptions): Generated {
   const { generated, installers, extras, files, output } = renderEnsemble(resolvedOptions, options)
   const { directory } = output
 
+  const { detected = [] } = options
+  const worstId = options.detected && withWorstLogDevice(detected).id
+  const judged = generated.find(({ member }) => Number(member.id) === worstId) ?? generated[0]!
+
   const lintFindings = [
     ...wanted.findings,
-    ...generateFindings(inputs, paths, dedicated),
-    ...lintOutput(files, directory, inputs),
+    ...generateFindings(inputs, judged.paths, dedicated),
+    ...lintOutput(installers.flatMap(outputFiles), directory, inputs, newestJava(detected)),
   ]
   const needsTls = options.adopted === undefined && members.some(({ line }) => line.client === null)
   const startFailure = startRefusal(lintFindings, needsTls) ?? configMapRefusal(files)
@@ -181,6 +197,7 @@ export function planGenerate(options: GenerateOptions): Generated {
     evidence: facts.from,
     next,
     isUpdate,
+    detected,
     installers,
     release,
     expectsLogDisk: paths.logDir !== null && !['shared', 'any', 'none'].includes(facts.logDevice ?? profile.logDevice),

@@ -28,17 +28,18 @@ const FATAL_CODES = [
 /** A third-party provider may be on the server's class path. A misspelled bundled one is config.unknown-class. */
 const CUSTOM_PROVIDER = 'metrics provider class was not found'
 
-/** Returns the warnings and errors that the profile does not accept. */
+/** Returns the warnings and errors that the profile does not accept. `java` is the members' major version, if known. */
 export function lintOutput(
   files: readonly NewFile[],
   output: string,
   { members, release, profile, hasPurgeJob }: ValueInputs,
+  java: number | undefined,
 ): readonly Finding[] {
   const contents = new Map(files.map(({ name, text }) => [join(output, name), text]))
   const verdicts = new Map(members.map(({ id }) => memberVerdict(id, join(output, String(id)), contents, release)))
   const acceptedCodes = new Set(profile.accepts.map(({ code }) => code))
   if (hasPurgeJob) acceptedCodes.add('config.no-autopurge')
-  const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members) })
+  const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members), java })
     // No login has been tried on a new ensemble, so a likely failure is a warning.
     .map(
       (finding): Finding =>

@@ -1,10 +1,11 @@
 /* Renders all files of config generate in memory: those of each member, and the extras. */
 
+import { basename } from 'node:path'
 import { withoutAdminLeak } from '../../../config/profiles/admin-values.ts'
 import type { NewMember } from '../../../config/profiles/members.ts'
 import { openFiles } from '../../../config/profiles/sizing.ts'
 import { valuesFor } from '../../../config/profiles/values.ts'
-import { adoptedPaths, adoptedValues } from './adopted.ts'
+import { adoptedPaths, adoptedValues, withOwnCollector } from './adopted.ts'
 import { checkClientPorts } from './client-ports.ts'
 import { withEarlierDirectories } from './earlier-directories.ts'
 import type { GeneratedMember } from './extras/extra.ts'
@@ -45,7 +46,11 @@ export function renderEnsemble(resolvedOptions: ResolvedOptions, options: Genera
   const name = checkedName(options.name)
   const extraInputs = { ...inputs, name, paths, generated, before, inventory: wanted.inventory }
   const extras = withImmutableFields(extraFiles(options, extraInputs), before)
-  const files = [...installers.flatMap(outputFiles), ...withJobInstallers(extras.files, options.mailTo)]
+  const memberFiles = installers.flatMap((installer, i) => {
+    const files = outputFiles(installer)
+    return options.adopted === undefined ? files : files.filter(({ name }) => belongsInGit(name, generated[i]!))
+  })
+  const files = [...memberFiles, ...withJobInstallers(extras.files, options.mailTo)]
   const output: Output = { directory, before, after: (path) => files.find((file) => file.name === path)?.text }
 
   return { generated, installers, extras, files, output }
@@ -72,8 +77,9 @@ function generateMember(
   const chosenKeys = [...inputs.set.keys()]
   if (options.superuser !== undefined) chosenKeys.push('reconfigEnabled', 'standaloneEnabled')
   const ownPaths = adoptedPaths(runningConfig, paths)
+  const profileValues = withOwnCollector(runningConfig, valuesFor(member, ownPaths, inputs), inputs.jvmFlags)
   // The settings that the member keeps may have secrets too.
-  const values = withoutAdminLeak(adoptedValues(runningConfig, valuesFor(member, ownPaths, inputs), chosenKeys), inputs)
+  const values = withoutAdminLeak(adoptedValues(runningConfig, profileValues, chosenKeys), inputs)
   const confName = runningConfig.file.match(PLAIN_FILE_NAME)?.[0]
   return { member, confName, paths: ownPaths, values }
 }
@@ -81,7 +87,7 @@ function generateMember(
 function installerFor(
   server: GeneratedMember,
   { inputs, zookeeperHome }: ResolvedOptions,
-  { units, kafkaLauncher, javaHomes }: GenerateOptions,
+  { units, kafkaLauncher, javaHomes, adopted }: GenerateOptions,
 ): Installer {
   const { release, profile, facts } = inputs
   const id = Number(server.member.id)
@@ -94,9 +100,19 @@ function installerFor(
     unit: units?.get(id),
     kafkaLauncher,
     javaHome: javaHomes?.get(id),
+    javaEnv: adopted?.get(server.member.id)?.javaEnv,
   })
 }
 
-function outputFiles({ id, files }: Installer): readonly NewFile[] {
+/**
+ * A running member is installed already, and keeps its unit and its logging. Its myid tells config lint whose files these
+ * are. A dynamic file with a version in its name is written by the servers.
+ */
+function belongsInGit(path: string, { values }: GeneratedMember): boolean {
+  const dynamicFile = values.find(({ key }) => key === 'dynamicConfigFile')?.value ?? ''
+  return ['zoo.cfg', 'java.env', 'myid', basename(dynamicFile)].includes(basename(path))
+}
+
+export function outputFiles({ id, files }: Installer): readonly NewFile[] {
   return files.map(({ name, bytes }) => ({ name: `${id}/${name}`, text: String(bytes) }))
 }

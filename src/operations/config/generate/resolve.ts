@@ -6,7 +6,8 @@ import type { MemberPaths, ValueInputs } from '../../../config/profiles/generate
 import { newMembers, parseServerFlags } from '../../../config/profiles/members.ts'
 import { releaseFor } from '../../../config/release.ts'
 import { withClientPorts } from './client-ports.ts'
-import { detectDedicated, detectedFacts } from './detect.ts'
+import { localHardware } from './detect.ts'
+import { type Hardware, smallestHardware } from './detected.ts'
 import { rejectExtra } from './extras/extra.ts'
 import { foundMembers, type InventoryMembers, inventoryMembers } from './from-inventory.ts'
 import type { GenerateOptions, GivenFacts } from './generate.ts'
@@ -45,10 +46,10 @@ export function resolveOptions(options: GenerateOptions): ResolvedOptions {
   const logDir = options.logDir ?? defaultLogDir
   const paths = checkedMemberPaths({ confDir: options.confDir, dataDir: options.dataDir, logDir }, profile)
 
-  const specifiedFacts = { ...NO_FACTS, ...definedFacts(options.facts) }
-  checkCapacities(specifiedFacts)
-  const facts = options.detect ? detectedFacts(specifiedFacts, paths.dataDir, paths.logDir) : specifiedFacts
-  const dedicated = options.detect ? detectDedicated(paths.dataDir, paths.logDir ?? paths.dataDir) : undefined
+  const specifiedFacts = definedFacts(options.facts)
+  checkCapacities({ ...NO_FACTS, ...specifiedFacts })
+  const { hasLogDisk: dedicated, ...hardware } = detectedHardware(options, paths)
+  const facts = { ...NO_FACTS, ...hardware, ...specifiedFacts }
 
   const metrics = options.extras.includes('prometheus')
   const zookeeperHome = checkedPath('--zookeeper-home', options.zookeeperHome)
@@ -66,6 +67,11 @@ export function resolveOptions(options: GenerateOptions): ResolvedOptions {
     dedicated,
     zookeeperHome,
   }
+}
+
+function detectedHardware({ detect, detected }: GenerateOptions, { dataDir, logDir }: MemberPaths): Partial<Hardware> {
+  if (detected !== undefined) return smallestHardware(detected)
+  return detect ? localHardware(dataDir, logDir ?? dataDir) : {}
 }
 
 /**
