@@ -73,7 +73,7 @@ function recordLive(): void {
     zkops(`sandbox up --name stored --members 3 --observers 1 --timeout 120s --dir ${join(root, 'sandbox')}`)
     const target = '--ensemble stored'
     for (let run = 0; run < 2; run++) zkops(`health check ${target} --state state/health.json`, [0, 1])
-    zkops(`maintenance start ${target} --state state/health.json --for 1h --why upgrade`)
+    zkops(`maintenance start ${target} --for 1h --why upgrade`)
     zkops(`reconfig remove 4 ${target} --output state/plan.json --dry-run`)
     zkops(`reconfig apply ${target} --plan state/plan.json --execute`)
     zkops('sandbox stop stored 4')

@@ -50,7 +50,7 @@ export const ENVIRONMENT: readonly Variable[] = [
   },
   {
     name: 'ZKOPS_MAINTENANCE_DIR',
-    description: 'directory of shared maintenance windows (default: /var/lib/zkops-maintenance)',
+    description: 'directory of shared maintenance windows from before 0.9.0 (default: /var/lib/zkops-maintenance)',
     flags: ['shared', 'splay'],
   },
   { name: 'ZKOPS_BACKUP_IDENTITY', description: 'default for --identity', flags: ['identity'] },

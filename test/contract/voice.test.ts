@@ -18,7 +18,7 @@ const BANNED_IN_COMMENTS = /\b(somebody|nobody|held against)\b/i
 const VERBS =
   `Abort Add Apply Archive Browse Change Check Compare Convert Copy Create Delete Detect Diagnose Download Dump
   Enable End Explain Export Fill Find Forecast Format Generate Import Kill Lint List Monitor Pause Perform Plan
-  Print Promote Purge Recompress Recover Remove Repair Replace Restore Resume Run Salvage Scale Set Show Silence
+  Print Promote Purge Recompress Recover Remove Repair Replace Restore Resume Run Salvage Scale Set Show
   Simulate Start Stop Summarize Test Undelete Undo Verify Watch`.split(/\s+/)
 
 const commands = readCommands(join(ROOT, 'oclif.manifest.json'))

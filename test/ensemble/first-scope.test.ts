@@ -5,11 +5,11 @@ import { inventoryEnsemble } from '../../src/config/inventory/inventory.ts'
 import type { Scope } from '../../src/config/inventory/scope.ts'
 import type { Target } from '../../src/config/inventory/target.ts'
 import { noteFirstUse, otherEnsembleReason, recordScope } from '../../src/ensemble/inventory/first-scope.ts'
-import { findSilence } from '../../src/ensemble/state/find-window.ts'
-import { sharedFileOf, windowAddresses } from '../../src/ensemble/state/window-files.ts'
-import { writeWindow } from '../../src/ensemble/state/write-window.ts'
+import { identifyingAddresses } from '../../src/ensemble/state/state-owner.ts'
+import { windowFilesOf } from '../../src/ensemble/state/window-files.ts'
 import { membershipOf } from '../../src/net/observe/membership.ts'
 import { pinServer } from '../../src/net/platform/pin-commands.ts'
+import { writeWindowFile } from '../helpers/builders/window-file.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 const A: Scope = { tool: 'kubectl', context: 'a', namespace: 'zk', endpoint: 'https://a', switchCommand: 'use a' }
@@ -66,13 +66,14 @@ test('addresses and the names of containers are no evidence of other members', a
 })
 
 test('a shared window applies only to its own cluster, by whichever context', async () => {
-  const silence = { from: '2000-01-01T00:00:00.000Z', until: '2999-01-01T00:00:00.000Z', why: 'a', by: 'ops' }
-  const start = (target: Target, why: string) => {
-    const addresses = windowAddresses(target)
-    return writeWindow(sharedFileOf(addresses, target.scopes), { ...silence, why }, addresses, target)
-  }
-  const whyIn = async (scope: Scope) => (await findSilence(pods(scope), undefined)).silence?.why
-  await start(pods(A), 'a')
+  const start = (target: Target, why: string) =>
+    writeWindowFile(`${process.env.ZKOPS_MAINTENANCE_DIR}/${why}.silence`, {
+      why,
+      addresses: identifyingAddresses(target),
+      scopes: target.scopes.map(({ context: _, ...scope }) => scope),
+    })
+  const whyIn = async (scope: Scope) => windowFilesOf(pods(scope), undefined)[0]?.window.why
+  start(pods(A), 'a')
   const others = [B, { ...A, namespace: 'other' }]
   expect(await Promise.all([A, { ...A, context: 'admin' }, ...others].map(whyIn))).toEqual([
     'a',
@@ -80,6 +81,6 @@ test('a shared window applies only to its own cluster, by whichever context', as
     undefined,
     undefined,
   ])
-  await start(pods(B), 'b')
+  start(pods(B), 'b')
   expect(await Promise.all([A, B].map(whyIn))).toEqual(['a', 'b'])
 })

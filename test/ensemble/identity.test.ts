@@ -7,10 +7,11 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { journalsOf } from '../../src/change/ensemble/find.ts'
 import { runChange } from '../../src/change/ensemble/runner.ts'
 import { type EnsembleName, ensembleName, isSameEnsemble } from '../../src/ensemble/identity.ts'
-import { startMaintenance } from '../../src/ensemble/state/silence.ts'
+import { ownerOf, stateFileFor } from '../../src/ensemble/state/state-owner.ts'
 import { checkHealth } from '../../src/operations/health/check.ts'
 import { forgetEnsemble } from '../../src/operations/sandbox/forget.ts'
 import { LOSES_NOTHING, makePlan } from '../../src/support/change.ts'
+import { writeWindowFile } from '../helpers/builders/window-file.ts'
 import { findTarget } from '../helpers/cli/target.ts'
 import { FakeEnsemble } from '../helpers/mocks/fake-ensemble.ts'
 
@@ -84,15 +85,11 @@ describe('two ensembles with one name', { tags: ['slow'] }, () => {
     expect((await check(second, { state })).codes).toEqual(['health.state-ignored'])
   })
 
-  test('a maintenance window applies to its hosts, also through a copy of the inventory', async () => {
+  test('a window file applies to its hosts, also through a copy of the inventory', async () => {
     const copy = { inventory: join(home, 'copy.yaml') }
     cpSync(first.inventory, copy.inventory)
-    await startMaintenance({
-      live: await findTarget({ inventory: first.inventory }),
-      state: undefined,
-      forMs: 3_600_000,
-      why: 'patching',
-    })
+    const { target } = await findTarget({ inventory: first.inventory })
+    writeWindowFile(`${stateFileFor(target, undefined)}.silence`, { why: 'patching', owner: ownerOf(target) })
     const whys = async () => [await check(second), await check(copy)].map(({ silence }) => silence?.why)
     expect([await whys(), await whys()]).toEqual([0, 1].map(() => [undefined, 'patching']))
   })

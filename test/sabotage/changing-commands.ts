@@ -6,7 +6,7 @@ export type Exceptions = readonly (readonly [commands: RegExp, reason: string])[
 
 /** The commands that change something without a plan, and so have no --execute. */
 const WITHOUT_PLAN =
-  /^(backup (create|archive)|maintenance .*|health (silence|canary)|\w+ abort|demo|sandbox (?!ls|logs|status|versions).*)$/
+  /^(backup (create|archive)|maintenance .*|health canary|\w+ abort|demo|sandbox (?!ls|logs|status|versions).*)$/
 
 export function testEveryChangingCommand(jobs: readonly { readonly args: string }[], exceptions: Exceptions): void {
   const changing = manifestCommands()

@@ -7,6 +7,7 @@ import { ZNODE_JOBS } from './znode-jobs.ts'
 const EXCEPTIONS: Exceptions = [
   [/^backup archive$/, 'It runs until it is stopped, and stores its objects as backup create does.'],
   [/^health canary$/, 'It removes what it writes, so no witness can see its goal afterwards.'],
+  [/^maintenance .*/, 'If its one write has no effect, the checks alert, or the window ends by itself.'],
   [/^shell$/, 'It runs the znode commands, which have their own jobs.'],
   [/^roll abort$/, 'It only closes the journal. If that has no effect, the next change reports the unfinished roll.'],
   [/^(sandbox .*|demo)$/, 'It manages disposable local servers, and starts and signals their processes itself.'],

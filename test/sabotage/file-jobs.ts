@@ -10,7 +10,6 @@ export interface FileJob {
 
 const REPAIR = 'data repair broken --remedy log.header-short --execute'
 const MEMBERS = '--server 11=zk11 12=zk12 13=zk13 --from conf/zoo.cfg'
-const WINDOW = '--connect zk1.example.org:2181 --state health.json'
 
 export const FILE_JOBS: readonly FileJob[] = [
   { args: 'backup create members/2 --repo repository' },
@@ -33,9 +32,6 @@ export const FILE_JOBS: readonly FileJob[] = [
   { args: 'log chop version-2 --to-zxid 0x190 --output chopped --execute' },
   { args: 'log patch damaged/log.1 --from version-2 --output patched --execute' },
   { args: 'log salvage damaged/log.1 --output salvaged --execute' },
-  { args: `maintenance start --for 1h --why update ${WINDOW}` },
-  { args: `maintenance end ${WINDOW}`, after: `maintenance start --for 1h --why update ${WINDOW}` },
-  { args: `health silence --for 1h --why update ${WINDOW}` },
   { args: `recover apply members/2 ${MEMBERS} --output recovered --execute --confirm recovered` },
   { args: 'snapshot build version-2 --at 0x190 --myid 1 --output restored --execute' },
   { args: 'snapshot convert version-2/snapshot.184 --keep /app --output converted --execute' },

@@ -5,7 +5,7 @@
  *   /zkops/planned-work   the latest maintenance windows and completed restarts, for a check that runs afterwards
  */
 
-import type { MaintenanceWindow } from '../../ensemble/state/window-files.ts'
+import { isWindow, type MaintenanceWindow } from '../../ensemble/maintenance-window.ts'
 import type { Session } from '../../net/client/session.ts'
 import { attempt, ignoreCodes, isCode } from '../../support/errors.ts'
 import { LOCK_PATH } from './lock-znode.ts'
@@ -91,12 +91,6 @@ const storedWorkOf = ({ windows, restarts }: Fields): StoredWork => ({
   windows: Array.isArray(windows) ? windows.filter(isWindow) : [],
   restarts: Array.isArray(restarts) ? restarts.filter(isRestart) : [],
 })
-
-function isWindow(value: unknown): value is MaintenanceWindow {
-  const { from, until, why, by } = (value ?? {}) as Fields
-  const isTime = (time: unknown): boolean => typeof time === 'string' && !Number.isNaN(Date.parse(time))
-  return isTime(from) && isTime(until) && typeof why === 'string' && typeof by === 'string'
-}
 
 const isRestart = (value: unknown): value is PlannedRestart =>
   isWindow(value) && 'server' in value && typeof value.server === 'number'

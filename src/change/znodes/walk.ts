@@ -24,8 +24,8 @@ interface ChildList {
 }
 
 export interface WalkOptions {
-  /** Omits this child of the root directory, if the walk reaches it. */
-  readonly skip?: string | undefined
+  /** Omits these children of the root directory, if the walk reaches them. */
+  readonly skip?: readonly string[] | undefined
   readonly rate?: RateLimiter | undefined
 }
 
@@ -117,7 +117,7 @@ class Level {
     try {
       const { names, stat } = await session.children(this.connection.real(znode.path))
       if (names.length >= MANY_PATHS) limitHeapGrowth()
-      const namesToVisit = znode.path === '/' ? names.filter((name) => `/${name}` !== this.options.skip) : names
+      const namesToVisit = znode.path === '/' ? names.filter((name) => !this.options.skip?.includes(`/${name}`)) : names
       const statAtListing = { ...znode.stat!, cversion: stat.cversion, numChildren: names.length }
       return { znode: { ...znode, stat: statAtListing }, names: namesToVisit.toSorted() }
     } catch (error) {

@@ -154,12 +154,6 @@ export const CLIENTS = {
 export const heavyFlag = (description: string) =>
   Flags.boolean({ summary: `${description} This can stall a large server: do not run it on a schedule.` })
 
-/** Selects the checks that a maintenance window applies to. */
-export const WINDOW_SCOPE = {
-  state: fileFlag({ summary: 'State file of the checks that the window applies to.' }),
-  shared: Flags.boolean({ summary: "Apply to every user's checks of the ensemble on this host, such as cron jobs." }),
-}
-
 /** The path is relative to the chroot in --connect. */
 export const ZNODE = Args.string({
   description: 'znode path',

@@ -4,24 +4,43 @@
  */
 
 import { basename, dirname, join } from 'node:path'
+import { normalizeHost } from '../../config/ensemble.ts'
+import type { MemberAddress } from '../../net/observe/model.ts'
 import { attempt } from '../../support/errors.ts'
 import { namesIn } from '../../support/file-status.ts'
 import { hostAddressText } from '../../support/host-address.ts'
+import { hostPort } from '../../support/host-port.ts'
 import { LIMITS, readTextFile } from '../../support/limits.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { type EnsembleName, ensembleName, isSameEnsemble, originKey, sharesMember } from '../identity.ts'
 import type { Target } from '../inventory/target.ts'
-import { targetName } from '../observe-target.ts'
+import { memberAddressesOf, targetName } from '../observe-target.ts'
 import { type HealthState, type ReadState, readHealthState, stateFileOf } from './state.ts'
-import { normalizedAddress, windowAddresses } from './window-files.ts'
 
 /** The fields that tie a state to an ensemble: the recorded owner, and the sampled members by `host:port`. */
 type Owned = Partial<Pick<HealthState, 'owner' | 'places'>>
 
 const INVENTORY_HASH_LENGTH = 8
 
+/** Returns the sorted client addresses that identify an ensemble, excluding a loopback address that members share. */
+export function identifyingAddresses(target: Target, discovered: readonly MemberAddress[] = []): readonly string[] {
+  const memberAddresses = memberAddressesOf(target)
+  const ports = [...memberAddresses, ...discovered].flatMap(({ host, peerHost = host, clientPort, securePort }) =>
+    [clientPort, securePort].flatMap((port) => (port === null ? [] : [{ host: peerHost, port }])),
+  )
+  const all = memberAddresses.some(({ peerHost }) => peerHost !== undefined) ? ports : [...target.connect, ...ports]
+  return [...new Set(all.map(({ host, port }) => normalizedAddress(`${host}:${port}`)))].sort()
+}
+
+/** The form of `host:port` in which addresses are compared. */
+function normalizedAddress(address: string): string {
+  const colon = address.lastIndexOf(':')
+  const host = normalizeHost(address.slice(0, colon)).replace(/^localhost$/, '127.0.0.1')
+  return hostPort({ host, port: Number(address.slice(colon + 1)) })
+}
+
 /** The `owner` to record for a target. It lists all client ports, so that it does not depend on the TLS settings. */
-export const ownerOf = (target: Target): EnsembleName => ensembleName(target, windowAddresses(target))
+export const ownerOf = (target: Target): EnsembleName => ensembleName(target, identifyingAddresses(target))
 
 /** Whether the samples in a state are those of the target's members. */
 function hasSamplesOfTarget(stored: Owned, target: Target): boolean {
@@ -93,7 +112,7 @@ export function stateFilesOf({ ensemble, inventory }: EnsembleName): readonly st
     .filter((file) => [undefined, inventory].includes(readOwnership(file).owner?.inventory))
 }
 
-/** The file that holds the maintenance window of a state file. */
+/** The file in which earlier releases stored the maintenance window of a state file. */
 export const silenceFileOf = (stateFile: string): string => `${stateFile}.silence`
 
 /** Lists the state directory. A maintenance window is listed as the path of its state file. */

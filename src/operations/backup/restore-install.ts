@@ -3,7 +3,6 @@
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import { membershipIn, originFindings } from '../../backup/origin.ts'
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { idOfSite, onEach } from '../../change/install/site.ts'
 import { stageFiles } from '../../change/install/stage.ts'
 import { releaseOf } from '../../config/release.ts'
@@ -34,7 +33,7 @@ export async function withInstalledRestore<T>(
   { repeat, ...install }: InstallOptions & { readonly repeat: Repeat },
   use: (change: JobChange) => Promise<T>,
 ): Promise<T> {
-  const { target, findings } = await withWindowFinding(install.live)
+  const { target, findings } = install.live
   const members = await openAllMembers(serverWork(target, install), options.acceptLoss)
   const { sites, refused } = members
   if (refused !== null) {

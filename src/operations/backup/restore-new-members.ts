@@ -6,7 +6,6 @@
 import { dirname, join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import { membershipIn, originFindings } from '../../backup/origin.ts'
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { bundleId } from '../../change/files/undo-bundle.ts'
 import { requireInventory } from '../../change/install/inventory.ts'
 import { idOfSite, onEach } from '../../change/install/site.ts'
@@ -58,7 +57,7 @@ export async function withRestoreOnNewMembers<T>(
   install: InstallOptions,
   use: (change: JobChange) => Promise<T>,
 ): Promise<T> {
-  const { target, findings } = await withWindowFinding(install.live)
+  const { target, findings } = install.live
   requireInventory(target)
   const key = requestKey(options)
   const continued = await continuedRecovery(KIND, target, key, install)

@@ -4,8 +4,8 @@
  */
 
 import type { PlannedWork } from '../../change/ensemble/planned-work.ts'
+import { activeWindow } from '../../ensemble/maintenance-window.ts'
 import type { Alert, StoredEvent } from '../../ensemble/state/state.ts'
-import { activeWindow } from '../../ensemble/state/window-files.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { checksOf, type RuleCheck } from './checks.ts'
 import { eventsOf, lastingEvents } from './events.ts'

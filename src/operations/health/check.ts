@@ -16,6 +16,7 @@ import type { PlannedWork } from '../../change/ensemble/planned-work.ts'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import type { FoundTarget } from '../../ensemble/inventory/target.ts'
+import { activeWindow, type MaintenanceWindow, plainWindow } from '../../ensemble/maintenance-window.ts'
 import { type MemberHealth, memberHealth, type VoterSummary } from '../../ensemble/member-status.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
 import { isStandalone, memberKey } from '../../ensemble/overview.ts'
@@ -23,7 +24,6 @@ import { diagnoseCommand } from '../../ensemble/remedies.ts'
 import { stateOfJob, withAllEvents } from '../../ensemble/state/jobs.ts'
 import type { ReadState } from '../../ensemble/state/state.ts'
 import { readOwnState } from '../../ensemble/state/state-owner.ts'
-import { activeWindow, type MaintenanceWindow } from '../../ensemble/state/window-files.ts'
 import { hasEmptyTree } from '../../ensemble/stop/files.ts'
 import { isOutsider } from '../../ensemble/stop/outsiders.ts'
 import type { QuorumView } from '../../ensemble/votes.ts'
@@ -198,7 +198,7 @@ async function check(run: Run, storedState: ReadState): Promise<HealthResult> {
 
 function windowInForce({ windows, roll }: PlannedWork, { at }: HealthView): MaintenanceWindow | null {
   const window = activeWindow(windows, at) ?? activeWindow(roll === null ? [] : [roll], at)
-  return window === undefined ? null : { from: window.from, until: window.until, why: window.why, by: window.by }
+  return window === undefined ? null : plainWindow(window)
 }
 
 /** A read-only check sees the events of all jobs. Any other compares with the previous run of its own job. */

@@ -3,8 +3,8 @@
  * Prometheus notify only of a state that lasts, so events are stored and repeated for them.
  */
 
+import type { MaintenanceWindow } from '../../ensemble/maintenance-window.ts'
 import type { StoredEvent } from '../../ensemble/state/state.ts'
-import type { MaintenanceWindow } from '../../ensemble/state/window-files.ts'
 import { DAY_MS } from '../../support/duration.ts'
 import type { Finding } from '../../support/finding.ts'
 import { distinctBy } from '../../support/group.ts'

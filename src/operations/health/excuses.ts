@@ -4,8 +4,8 @@
  */
 
 import type { PlannedRestart, PlannedWork } from '../../change/ensemble/planned-work.ts'
+import { activeWindow, type MaintenanceWindow } from '../../ensemble/maintenance-window.ts'
 import { highestEpoch } from '../../ensemble/overview.ts'
-import { activeWindow, type MaintenanceWindow } from '../../ensemble/state/window-files.ts'
 import { votingMembers } from '../../ensemble/votes.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'

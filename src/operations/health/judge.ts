@@ -1,10 +1,10 @@
 /* Applies the rules to a view, and derives the findings and the overall status. */
 
 import type { PlannedWork } from '../../change/ensemble/planned-work.ts'
+import type { MaintenanceWindow } from '../../ensemble/maintenance-window.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { remedyText } from '../../ensemble/remedies.ts'
-import type { MaintenanceWindow } from '../../ensemble/state/window-files.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { stateOf } from '../../net/observe/model.ts'
 import { bySeverity, type Finding, hasError } from '../../support/finding.ts'

@@ -7,8 +7,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlannedWork } from '../../change/ensemble/planned-work.ts'
-import { readWindowFiles } from '../../ensemble/state/find-window.ts'
-import { activeWindow } from '../../ensemble/state/window-files.ts'
+import { activeWindow } from '../../ensemble/maintenance-window.ts'
+import { windowFilesOf } from '../../ensemble/state/window-files.ts'
 import { applyRules, type Judgement } from './apply-rules.ts'
 import type { CheckOptions } from './check.ts'
 import { currentRestarts } from './excuses.ts'
@@ -38,17 +38,18 @@ async function sampleOnce(run: Run, before: HealthView['before']): Promise<Judge
   const sample = await takeSample({ found, rules, limits, options, before, stateless: run.file === null })
   const { view } = sample
   const addresses = view.members.map(({ address }) => address)
-  const files = await readWindowFiles(found.target, run.ensembleFile ?? undefined, addresses)
-  const local: PlannedWork = { windows: files.windows, restarts: [], roll: null }
+  const files = windowFilesOf(found.target, run.ensembleFile ?? undefined, addresses)
+  const fileProblem = files.find(({ problem }) => problem !== undefined)?.problem ?? null
+  const local: PlannedWork = { windows: files.flatMap(({ window }) => window ?? []), restarts: [], roll: null }
   const unexcused = { ...sample, judgement: applyRules(run, view, local), planned: local, isProvisional: false }
   if (wantsRealState(options) || !isExcusable(run, view, unexcused.judgement)) {
-    return { ...unexcused, problem: files.problem }
+    return { ...unexcused, problem: fileProblem }
   }
 
   const { readFromEnsemble } = await import('./read-planned.ts')
-  const { work, problem = files.problem } = await readFromEnsemble(view, found.target, options)
+  const { work, problem = fileProblem } = await readFromEnsemble(view, found.target, options)
   if (work === undefined) return { ...unexcused, problem }
-  const planned = { ...work, windows: [...files.windows, ...work.windows] }
+  const planned = { ...work, windows: [...local.windows, ...work.windows] }
   const judgement = applyRules(run, view, planned)
   const isProvisional = hasFault(judgement) && mayHaveCaughtElection(view, planned)
   return { ...sample, judgement, planned, problem, isProvisional }

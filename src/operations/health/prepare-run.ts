@@ -21,7 +21,7 @@ export interface Run {
   readonly options: CheckOptions
   /** The state file to write, if any. */
   readonly file: string | null
-  /** The state file of the whole ensemble, next to which its maintenance window is stored. */
+  /** The state file of the whole ensemble, next to which earlier releases stored its maintenance window. */
   readonly ensembleFile: string | null
 }
 

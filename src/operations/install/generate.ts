@@ -1,6 +1,5 @@
 /* `config generate --install`: takes empty hosts to a serving ensemble. */
 
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { inventoryChange, inventoryPhases, requireInventory, updatedInventory } from '../../change/install/inventory.ts'
 import { CONTINUED, type Job, jobChange, type Phase, phase, unfinishedJob } from '../../change/install/job.ts'
 import type { ServerWork } from '../../change/install/servers.ts'
@@ -35,7 +34,7 @@ type Attempt = 'first' | 'retried' | 'continued'
 
 /** Throws `usage` and `input.*`. */
 export async function planInstalled(options: GenerateOptions, install: InstallOptions): Promise<Generated> {
-  const { target } = await withWindowFinding(install.live)
+  const { target } = install.live
   requireInventory(target)
   const units = new Map(target.servers.map((server) => [server.id, unitOf(server)]))
   const generated = planGenerate({ ...options, units })

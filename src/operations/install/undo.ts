@@ -1,7 +1,6 @@
 /* `data undo --ensemble`: gives all members the data that they had before a restore, or aborts an unfinished one. */
 
 import { basename } from 'node:path'
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { isBundleId, isEnsembleBundle, UNDO_DIRECTORY } from '../../change/files/undo-bundle.ts'
 import { unfinishedJob } from '../../change/install/job.ts'
 import { holdsOnAll, onEach, sitesName } from '../../change/install/site.ts'
@@ -24,7 +23,7 @@ type EarlierJob = Awaited<ReturnType<typeof unfinishedJob>>
 /** `args` may name the bundle (default: the newest). Throws `usage` and `input.*`. */
 export async function planEnsembleUndo(args: readonly string[], options: InstallOptions): Promise<JobChange> {
   requireValidArguments(args)
-  const { target, findings } = await withWindowFinding(options.live)
+  const { target, findings } = options.live
   const work = serverWork(target, options)
   const acceptLoss = false
   const members = await openAllMembers(work, acceptLoss)

@@ -1,7 +1,6 @@
 /* Observes the ensemble and opens the files of the member that a change selects. */
 
 import { existsSync } from 'node:fs'
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { withoutOutsiders } from '../../change/member/outsiders.ts'
 import type { RestartEnv } from '../../change/restart/commands.ts'
 import { surveyOf } from '../../change/restart/member-survey.ts'
@@ -23,8 +22,7 @@ import type { MemberRequest, OpenedMember } from './rehearse.ts'
 export async function observeForChange(
   request: MemberRequest,
 ): Promise<{ readonly copy: OpenedMember; readonly env: MemberEnv }> {
-  const { id, live, accept, signal, progress } = request
-  const found = await withWindowFinding(live)
+  const { id, live: found, accept, signal, progress } = request
   // The member is queried before its files are read, so that they must contain the zxid that it reports.
   const observer = withoutOutsiders(await observerOf(found, signal))
   const copy = await openCopy(request)
@@ -46,7 +44,7 @@ export async function observeForChange(
   })
   const { dataDir, dataLogDir } = copy.host
   await restartEnv.actions.observe([{ ...actionMember(member), dataDir, dataLogDir }], signal)
-  const { keeper, readData = dataReader(live, request) } = request
+  const { keeper, readData = dataReader(found, request) } = request
   const versions = await knownVersions(copy, member, restartEnv)
   return { copy, env: { ...restartEnv, member, keeper, readData, versions } }
 }

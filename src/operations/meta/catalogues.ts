@@ -10,7 +10,6 @@ export const CATALOGUES: readonly (readonly [areas: readonly string[], load: () 
   [['solr'], async () => (await import('../../apps/solr/findings.ts')).SOLR_FINDINGS],
   [['backup'], async () => (await import('../../backup/findings.ts')).BACKUP_FINDINGS],
   [['journal'], async () => (await import('../../change/ensemble/findings.ts')).JOURNAL_FINDINGS],
-  [['maintenance'], async () => (await import('../../change/ensemble/maintenance.ts')).MAINTENANCE_FINDINGS],
   [['znode'], async () => (await import('../../change/znodes/findings.ts')).ZNODE_CHANGE_FINDINGS],
   [['convert'], async () => (await import('../../config/convert/findings.ts')).CONVERT_FINDINGS],
   [['config'], async () => (await import('../../config/findings.ts')).OTHER_FINDINGS],

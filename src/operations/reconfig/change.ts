@@ -7,7 +7,6 @@
  */
 
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
 import { findChartRefusal } from '../../ensemble/chart-membership.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
@@ -199,8 +198,7 @@ export async function observeForChange(
   live: FoundTarget,
   { prompt, signal }: LiveContext,
 ): Promise<EnsembleObservation> {
-  const found = await withWindowFinding(live)
-  return observeReconfig(found, await sessionsFor(found.target, prompt, signal), signal)
+  return observeReconfig(live, await sessionsFor(live.target, prompt, signal), signal)
 }
 
 export function changeOf(work: ReconfigWork, refused: Refusal | null, findings: readonly Finding[]): Change {

@@ -1,7 +1,6 @@
 /* `recover apply --install`: checks the survivors, and installs the new members with their data (new-ensemble.ts). */
 
 import { join } from 'node:path'
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { requireInventory } from '../../change/install/inventory.ts'
 import type { ServerWork } from '../../change/install/servers.ts'
 import { idOfSite, onEach } from '../../change/install/site.ts'
@@ -28,7 +27,7 @@ export async function planInstalledRecovery(
   typedRequest: RecoverRequest,
   install: InstallOptions,
 ): Promise<PlannedRecovery> {
-  const { target } = await withWindowFinding(install.live)
+  const { target } = install.live
   requireInventory(target)
   // The key identifies the request in the journal, so that repeating the command continues it.
   const { directories, members, servers, sessions } = typedRequest

@@ -16,14 +16,13 @@
 import { unfinishedJournals } from '../../change/ensemble/find.ts'
 import { withOptionalLock } from '../../change/ensemble/held-lock.ts'
 import { isInProgress, type OpenJournal, resumeJournal } from '../../change/ensemble/journal.ts'
-import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
+import { windowGate } from '../../change/ensemble/maintenance.ts'
 import { type OnlineChange, type Run, runChange, type StepAction } from '../../change/ensemble/runner.ts'
 import { portableFlags } from '../../change/ensemble/unfinished.ts'
 import { comparisonChecks } from '../../change/restart/aspects.ts'
 import { lockCheck, lockSession } from '../../change/restart/sessions.ts'
 import { selectingFlags } from '../../config/inventory/target.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
-import { maintenanceOf } from '../../ensemble/state/find-window.ts'
 import { clock } from '../../support/clock.ts'
 import { nullUnlessFatal } from '../../support/errors.ts'
 import { handleFailure } from './failure/failure.ts'
@@ -63,12 +62,12 @@ export function applyRoll(work: RollWork): Promise<RollApplied> {
 }
 
 async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<RollApplied> {
-  const maintenance = await maintenanceOf(work.found.target)
+  const requireWindowOpen = await windowGate(work.found.target, lock)
   const started = clock.now()
   const queue = new RestartQueue(work, journal, lock)
   const nothingLeft = queue.remainingSteps.length === 0
   const gate = async (): Promise<StepAction> => {
-    await requireWindowOpen(maintenance, work.found.target)
+    await requireWindowOpen()
     return queue.next()
   }
 

@@ -3,7 +3,6 @@
  * commands, reports refusals and plans the order. The order is recomputed at every step.
  */
 
-import { withWindowFinding } from '../../change/ensemble/maintenance.ts'
 import { observerOf } from '../../change/restart/observer.ts'
 import { DOWNTIME, isLeaving, rolloutObserver } from '../../change/restart/rollout.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
@@ -36,7 +35,7 @@ const BOOT_MARGIN_MS = 600_000
  * missing restart command.
  */
 export async function prepareRoll(options: RollOptions, context: TaskContext, kindOf: RollKindOf): Promise<Change> {
-  const found = await withWindowFinding(options.live)
+  const found = options.live
   const observer = await observerOf(found, context.signal, options.accept)
   const view = observer.first
   requireAnswer(view, found.target, options)

@@ -86,7 +86,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
       `${realPath} is restored to its state ${restorePointText(tree)}.`,
       newerZnodes.count > 0 &&
         `This keeps ${tallyText(newerZnodes)}, created since. Pass --prune to delete such znodes.`,
-      realPath === '/' && `${connection.systemPath} is left out.`,
+      realPath === '/' && `${connection.systemPath} and /zkops are left out.`,
     ],
   })
 }

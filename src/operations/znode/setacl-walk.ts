@@ -15,8 +15,8 @@ import { createPlanner } from '../../change/znodes/planner.ts'
 import { readStats } from '../../change/znodes/read.ts'
 import type { ZnodeJournal } from '../../change/znodes/records.ts'
 import { record, recordAll } from '../../change/znodes/tally.ts'
+import { walk } from '../../change/znodes/walk.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { walkSubtree } from '../../znodes/stream/live.ts'
 import type { AclRequest } from './change/acl-input.ts'
 import type { PlanContext } from './change/plan-context.ts'
 import type { SetAclOptions } from './setacl.ts'
@@ -42,7 +42,9 @@ export async function planAcls(
   const { connection, planner, access, earlier, data, accept } = planning
   const { conflicts, denied, unreadable } = planner.observed
   const names = namedIdentities(request, access)
-  const znodes = recursive ? walkSubtree(connection, data.path) : await readStats(connection, [data.path])
+  // Unlike other walks, this one includes /zkops, or anyone could still silence the alerts of a protected ensemble.
+  const skip = connection.chroot === null ? [connection.systemPath] : []
+  const znodes = recursive ? walk(connection, data.path, { skip }) : await readStats(connection, [data.path])
   const unseenIdentities = new Set(isAclEdit(request) ? request.remove.map(identityText) : [])
   let mayLockOut = false
 

@@ -1,4 +1,5 @@
-import type { MaintenanceResult, MaintenanceWindow, SilenceResult, WindowScope } from '../../ensemble/state/silence.ts'
+import type { MaintenanceWindow } from '../../ensemble/maintenance-window.ts'
+import type { MaintenanceResult } from '../../operations/health/maintenance.ts'
 import { printable } from '../common/style.ts'
 
 export function maintenanceText({ ensemble, maintenance, ended }: MaintenanceResult): string {
@@ -9,20 +10,4 @@ export function maintenanceText({ ensemble, maintenance, ended }: MaintenanceRes
 }
 
 const windowText = ({ until, by, why }: MaintenanceWindow): string =>
-  `until ${printable(until)} by ${printable(String(by))}: ${printable(why)}`
-
-/** Describes the checks that a maintenance window applies to. */
-export function scopeText(scope: WindowScope | null): string {
-  if (scope === null) return ''
-  if (scope.shared) return `applies to: every user's checks of ${printable(scope.addresses.join(', '))} on this host\n`
-  return [
-    `applies to: only checks that use the state file ${printable(scope.state)}\n`,
-    'To include other users and cron jobs on this host, start the window with --shared.\n',
-  ].join('')
-}
-
-export function silenceText({ ensemble, silence }: SilenceResult): string {
-  const name = printable(ensemble)
-  if (silence === null) return `${name} is not silenced\n`
-  return `${name} is silenced until ${silence.until} by ${printable(silence.by)}: ${printable(silence.why)}\n`
-}
+  `until ${printable(until)} by ${printable(by)}: ${printable(why)}`

@@ -1,3 +1,4 @@
+import { OWN_ROOT } from '../../change/ensemble/own-znodes.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { isEphemeral, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { withValues } from '../../change/znodes/read.ts'
@@ -5,9 +6,12 @@ import { walk } from '../../change/znodes/walk.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { mergeByPath, type ZnodeRecord } from './record.ts'
 
-/** A walk from the root leaves out /zookeeper, or /keeper. Below a chroot, that name is an ordinary znode. */
+/**
+ * A walk from the root leaves out /zookeeper, or /keeper, and /zkops: a copy or a restore must not bring along a maintenance
+ * window. Below a chroot, those names are ordinary znodes.
+ */
 export function walkSubtree(connection: Connection, path: string, rate?: RateLimiter): AsyncGenerator<LiveZnode> {
-  return walk(connection, path, { skip: connection.chroot === null ? connection.systemPath : undefined, rate })
+  return walk(connection, path, { skip: connection.chroot === null ? [connection.systemPath, OWN_ROOT] : [], rate })
 }
 
 /** Servers report containers and TTL znodes as persistent. The stream is empty if the path does not exist. */

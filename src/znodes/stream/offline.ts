@@ -1,3 +1,4 @@
+import { OWN_ROOT } from '../../change/ensemble/own-znodes.ts'
 import { type Acl, comparePaths, rebase, SYSTEM_PATH } from '../../change/znodes/model.ts'
 import { counterOf } from '../../change/znodes/sequence.ts'
 import { createSpool } from '../../change/znodes/spool.ts'
@@ -31,8 +32,9 @@ export async function* offlineRecords(
 ): AsyncGenerator<ZnodeRecord> {
   const scan = tree.scan(root)
   const isSelected = only && leadsTo(only)
+  const isLeftOut = (path: string): boolean => isWithin(path, SYSTEM_PATH) || isWithin(path, OWN_ROOT)
   const nodes = await scan.select((node) =>
-    isSelected ? isSelected(scan.path(node)) : root !== '/' || !isWithin(scan.path(node), SYSTEM_PATH),
+    isSelected ? isSelected(scan.path(node)) : root !== '/' || !isLeftOut(scan.path(node)),
   )
   if (nodes === 'missing') return
   // A compressed file can only be read from its start, so the values are copied once, in file order.

@@ -11,7 +11,6 @@ export const ROLL_WARNINGS: AcceptedWarnings = {
   'hosts/survey/locate-directories.ts#locateDirectories':
     'A read uses the paths that the user has written down. A change is refused.',
   'joiner.log-device': 'A shared device costs latency, and loses nothing.',
-  'maintenance.others': 'A window only silences alerts. The locks keep two changes apart.',
   'operations/reconfig/apply/stop-plan.ts#stopsOf':
     'There is no evidence against the stop command, and its effect is verified afterwards.',
   'operations/reconfig/checks/check-result.ts#warningOf':

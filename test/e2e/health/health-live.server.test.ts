@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { health, healthUntil, SKIP_LOAD_RULES, statesOf } from '../../helpers/commands/health-check.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
@@ -142,14 +143,20 @@ test('the leader is killed: the change is reported, and is expected in a mainten
     ({ result: now }) => now.leader !== null && now.hasQuorum === true,
   )
   expect(verdict.codes).toEqual(['health.no-spare', `health.member-down ${leader}`])
-  const silence = ['health', 'silence', '--connect', at(4), '--state', state]
-  expect((await zkops([...silence, '--for', '10m', '--why', 'new kernel'])).exitCode).toBe(0)
+  const window = ['--connect', at(4), '--json']
+  await expectValid(
+    'maintenance-start',
+    JSON.parse((await zkops(['maintenance', 'start', '--for', '10m', '--why', 'new kernel', ...window])).stdout),
+  )
   const silenced = await health(args)
   expect(silenced).toMatchObject({ exitCode: 0, status: 'ok', codes: [] })
   expect(silenced.result.findings.map(({ message }) => message).join('\n')).toContain(
     'one more failure loses the quorum (expected: new kernel)',
   )
-  expect((await zkops([...silence, '--end'])).stdout).toContain('is not silenced')
+  const end = async () => JSON.parse((await zkops(['maintenance', 'end', ...window])).stdout)
+  expect(await end()).toMatchObject({ changed: true, maintenance: null, ended: { why: 'new kernel' } })
+  expect(await end()).toMatchObject({ changed: false, ended: null })
+  expect((await health(args)).codes).toContain('health.no-spare')
   await ensemble.start(leader)
   const back = await healthUntil(args, ({ result: now }) => now.quorum!.serving === 3)
   // it lost nothing, and that is not told as a zxid that went back
@@ -164,7 +171,7 @@ test('quorum is lost: critical even in a maintenance window, and exit 4 if no me
   const all = [1, 2, 3, 4].map(at).join(',')
   const args = ['--connect', all, '--state', state]
   expect(await health(args)).toMatchObject({ status: 'ok' })
-  await zkops(['health', 'silence', ...args, '--for', '1h', '--why', 'moving'])
+  await zkops(['maintenance', 'start', '--connect', all, '--for', '1h', '--why', 'moving'])
   await ensemble.kill(result.leader!, follower)
   const left = [1, 2, 3].find((id) => id !== result.leader && id !== follower)!
   const verdict = await healthUntil(args, ({ codes }) => codes.includes('health.no-quorum'))

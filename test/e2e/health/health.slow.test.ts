@@ -61,11 +61,6 @@ test('the JSON output matches the schemas', async () => {
     ['health-check', ['health', 'check', '--connect', connect, '--format', 'json']],
     ['health-check', ['health', 'check', '--connect', connect, '--member', '3', '--json']],
     ['ensemble-status', ['ensemble', 'status', '--connect', connect, '--json']],
-    [
-      'health-silence',
-      ['health', 'silence', '--connect', connect, '--state', file('s.json'), '--for', '1m', '--why', 'x', '--json'],
-    ],
-    ['health-silence', ['health', 'silence', '--connect', connect, '--state', file('s.json'), '--end', '--json']],
   ]
   for (const [name, args] of runs) {
     const validate = ajv.compile(await SCHEMAS[name]!())

@@ -28,7 +28,6 @@ const ROUTES = {
 
 const EXCEPTIONS = {
   'health canary': 'writes znodes to test the ensemble',
-  'health silence': 'stores a maintenance window',
   'maintenance start': 'stores a maintenance window',
   'maintenance end': 'stores the end of a maintenance window',
   'recover verify': 'needs the record of a recovery',

@@ -91,7 +91,7 @@ describeInFull('an operator with a personal key store', () => {
   })
 
   test('a maintenance window names the user of sudo', async () => {
-    const start = `sudo zkops maintenance start --shared --for 1m --why test --inventory ports.yaml`
+    const start = `sudo zkops maintenance start --for 1m --why test --inventory ports.yaml`
     expect(await type(start)).toContain(' by admin: test')
   })
 })

@@ -65,6 +65,33 @@ describeInFull.each([
     expect(await mail('rare')).toMatch(/event: health\.(leader-changed|elections)/)
   })
 
+  test('a window from the operator covers the restarts of all members, until it ends', LIMIT, async () => {
+    await followers()
+    expect(await mail('night')).toBe('')
+    const steps = [
+      "zkops maintenance start --for 30m --why 'patch night'",
+      ...ensemble.ids.map((id) => `ssh zk${id} sudo systemctl restart zookeeper && zkops status --wait 2m`),
+    ]
+    const night = ensemble.operator.spawn(steps.join(' && '), { user: 'admin' })
+    expect(await mailsDuring(night, 'night')).toBe('')
+    expect(await ensemble.zkops('maintenance end')).toMatchObject({ exitCode: 0 })
+    expect(await mail('night')).toBe('')
+
+    const [follower] = await followers()
+    await ensemble.stop(follower)
+    expect(await mail('night')).toMatch(/new: health\.member-down/)
+    await ensemble.start(follower)
+  })
+
+  test('a roll stops when its window is ended on another host', LIMIT, async () => {
+    const [follower] = await followers()
+    await ensemble.zkops("maintenance start --for 30m --why 'new heap'")
+    const roll = ensemble.spawn('roll restart --settle 10s --execute')
+    await roll.printed(/is back after/)
+    await monitor.must(`zkops maintenance end -c zk${follower}:2181`, { user: 'admin' })
+    expect((await roll.result).stdout).toContain('has ended (new heap)')
+  })
+
   test('a second member that dies is mailed', LIMIT, async () => {
     const [restarted, other] = await followers()
     expect(await mail('second')).toBe('')

@@ -18,7 +18,6 @@ const ARGUMENTS = {
   'config:joiner': '--id 4 --server zk4:2888:3888',
   'ensemble:top': '--count 1',
   'health:forecast': '--interval 1s',
-  'health:silence': '--for 1m --why test',
   'log:chop': '--to-zxid 0x100000002 --output out',
   'log:history': '/app',
   'log:patch': '--from backups --output out',

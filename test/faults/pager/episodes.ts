@@ -1,6 +1,6 @@
 /* The episodes of the pager test. Each applies a fault, says what the reader must know, and removes the fault. */
 import { JAAS_FILE } from '../../helpers/hosts/client-tls.ts'
-import type { Heal, Host } from '../../helpers/hosts/host.ts'
+import type { Heal } from '../../helpers/hosts/host.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { crontabTarget, placeOf } from './install.ts'
 import type { EpisodeName } from './plan.ts'
@@ -53,26 +53,18 @@ async function replaceCertificate(site: Site, id: number, days: number): Promise
   await start(site, id)
 }
 
-/** Starts or ends a window as the guide says: as the user of an own crontab, or shared on each host with the health job. */
-async function maintenance(site: Site, { jobs }: Watch, verb: string): Promise<void> {
-  const { plan, monitor } = site
-  if (plan.scheduler === 'crontab') {
-    const target = crontabTarget({ ...plan, security: 'none' })
-    await placeOf(site).must(`zkops maintenance ${verb} ${target}`, { user: 'admin' })
-    return
-  }
-  const hosts = jobs.filter(({ name }) => /^zkops-(health|metrics)-/.test(name)).map(({ host }) => host)
-  const targetOn = (host: Host): string => (host === monitor ? '-c zk1:2181,zk2:2181,zk3:2181' : '')
-  await Promise.all(hosts.map((host) => host.must(`zkops maintenance ${verb} --shared ${targetOn(host)}`)))
+/** Starts or ends a window as the guide says: once, wherever the checks run. */
+async function maintenance(site: Site, verb: string): Promise<void> {
+  await placeOf(site).must(`zkops maintenance ${verb} ${crontabTarget(site.plan)}`, { user: 'admin' })
 }
 
 /** Windows do not reach the alerts on the servers' own metrics, whose `for` outlasts a restart. */
 async function plannedRestart(site: Site, watch: Watch, id: number, isChecked: boolean): Promise<void> {
-  await maintenance(site, watch, "start --for 1h --why 'kernel update'")
+  await maintenance(site, "start --for 1h --why 'kernel update'")
   await stop(site, id)
   if (isChecked && site.plan.scheduler !== 'prometheus') await watch.expectSilence('a maintenance window')
   await start(site, id)
-  await maintenance(site, watch, 'end')
+  await maintenance(site, 'end')
   await watch.expectSilence('the time after a maintenance window')
 }
 

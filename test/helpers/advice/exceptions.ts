@@ -19,7 +19,7 @@ export interface Origin {
 const PLACEHOLDER = /(^|[=/:@,.])[A-Z][A-Z_]*($|[=/:@,.])|…|\.\.\.|\{\w+\}/
 const HOST_ADDRESS = /^(ssh|docker|podman|kubectl|local):/
 const CHANGES_WITHOUT_PLAN =
-  /^(backup:(create|archive)|health:(canary|silence)|maintenance:|(roll|reconfig):abort|demo|sandbox:(?!ls|status|versions|logs))/
+  /^(backup:(create|archive)|health:canary|maintenance:|(roll|reconfig):abort|demo|sandbox:(?!ls|status|versions|logs))/
 const WRITING_FLAGS = ['output', 'save']
 const ENDLESS = /^(shell|snapshot:shell|ensemble:top|znode:watch)$/
 const ENDLESS_FLAGS = ['follow', 'watch']

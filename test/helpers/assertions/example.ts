@@ -5,7 +5,7 @@ import { ENDLESS, type Example } from '../cli/example-places.ts'
 import type { CliResult } from '../cli/run.ts'
 
 /** These exit with 1 for a difference or a warning, such as a slow answer on a loaded machine. */
-const REPORTS_FINDINGS = /^(ensemble|health (?!silence)|diagnose|config lint|\w+ diff|data compare|snapshot lint)/
+const REPORTS_FINDINGS = /^(ensemble|health |diagnose|config lint|\w+ diff|data compare|snapshot lint)/
 const INTERRUPTED = 130
 /** The test ensemble has no work for these: it has the release and the settings, and no damaged log or old znode. */
 const MAY_BE_IDLE =

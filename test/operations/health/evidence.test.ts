@@ -7,7 +7,6 @@ import * as fc from 'fast-check'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { observeFound } from '../../../src/ensemble/observe-target.ts'
 import { remedyText } from '../../../src/ensemble/remedies.ts'
-import { startMaintenance } from '../../../src/ensemble/state/silence.ts'
 import { readTlsFiles } from '../../../src/ensemble/tls-files.ts'
 import { heapMetrics } from '../../../src/net/observe/admin-metrics.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
@@ -17,6 +16,7 @@ import { type CheckOptions, checkHealth, type HealthResult } from '../../../src/
 import { HEALTH_FINDINGS } from '../../../src/operations/health/findings.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
 import { healthNagios } from '../../../src/render/health/nagios.ts'
+import { writeWindowFile } from '../../helpers/builders/window-file.ts'
 import { createCertificates } from '../../helpers/certificates/client-tls.ts'
 import { forProd } from '../../helpers/cli/invocation.ts'
 import { run } from '../../helpers/cli/run.ts'
@@ -121,13 +121,7 @@ test('a shared window applies to a check that names another member', async () =>
   onTestFinished(() => void vi.unstubAllEnvs())
   const [first, second] = await start(undefined, [3])
   expect((await check(first)).status).toBe('critical')
-  await startMaintenance({
-    live: await findTarget({ connect: second }),
-    state: undefined,
-    shared: true,
-    forMs: 600_000,
-    why: 'new disk',
-  })
+  writeWindowFile(join(folder, 'windows/a.silence'), { why: 'new disk', addresses: [second] })
   expect(await check(first)).toMatchObject({ status: 'ok', silence: { why: 'new disk' } })
 })
 

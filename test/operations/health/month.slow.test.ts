@@ -1,12 +1,11 @@
 /*
  * Several jobs share one state file through a generated month, or two days of it outside the full tier. The clock and the
- * queries of the members are mocked, and the state is written without a lock or a sync. Rules, windows and text are real.
+ * queries of the members are mocked, and the state is written without a lock or a sync. Rules and text are real.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Overview } from '../../../src/ensemble/overview.ts'
-import { silenceHealth } from '../../../src/ensemble/state/silence.ts'
 import { type CheckOptions, checkHealth } from '../../../src/operations/health/check.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { healthText } from '../../../src/render/health/text.ts'
@@ -16,7 +15,7 @@ import { mailReader } from './month-reader.ts'
 import { type Episode, generateEpisodes, IDS, type World, worldAt } from './month-world.ts'
 import { MINUTE } from './rule-views.ts'
 
-const observed = vi.hoisted(() => ({ overview: undefined as Overview | undefined }))
+const observed = vi.hoisted(() => ({ overview: undefined as Overview | undefined, windows: [] }))
 vi.mock('../../../src/ensemble/assess.ts', () => ({
   assessEnsemble: async () => ({ name: 'prod', tookMs: 1, overview: { ...observed.overview, at: new Date() } }),
 }))
@@ -27,6 +26,10 @@ vi.mock('../../../src/operations/health/details.ts', () => ({
     details: { local: new Map(), certificates: [], clients: new Map(), clockOriginMs: 0 },
   }),
 }))
+vi.mock('../../../src/operations/health/read-planned.ts', () => ({
+  readFromEnsemble: async () => ({ work: { windows: observed.windows, restarts: [], roll: null } }),
+}))
+vi.mock('node:timers/promises', async (original) => ({ ...(await original()), setTimeout: async () => {} }))
 vi.mock('../../../src/operations/health/measure.ts', () => ({ measureLatency: () => {} }))
 vi.mock('../../../src/operations/health/progress.ts', () => ({ measureProgress: () => {} }))
 vi.mock('../../../src/operations/health/state-file.ts', () => ({
@@ -77,6 +80,7 @@ async function runJobs(
   const previous: World[] = []
   const mails: string[] = []
   let hasWindow = false
+  observed.windows = []
   const lastWindow = { from: 0, to: 0 }
   for (let minute = 0; minute < minutes; minute++) {
     for (const [i, { every, options }] of JOBS.entries()) {
@@ -86,7 +90,9 @@ async function runJobs(
       observed.overview = world.overview
       if (world.hasWindow !== hasWindow) {
         lastWindow[hasWindow ? 'to' : 'from'] = minute
-        await silenceHealth({ ...target, forMs: 10_000 * MINUTE, why: 'work', end: hasWindow })
+        const now = new Date().toISOString()
+        if (hasWindow) observed.windows.at(-1).until = now
+        else observed.windows.push({ from: now, until: '2999-01-01T00:00:00.000Z', why: 'work', by: 'ops' })
       }
       hasWindow = world.hasWindow
       const result = await checkHealth({ ...target, ...flags, ...options, signal: new AbortController().signal })

@@ -6,7 +6,7 @@ import { abortChange } from '../../../src/change/ensemble/abort.ts'
 import { progressOf } from '../../../src/change/ensemble/journal.ts'
 import { readJournal } from '../../../src/change/ensemble/read-journal.ts'
 import { changesOf } from '../../../src/change/ensemble/status.ts'
-import { endMaintenance, startMaintenance } from '../../../src/ensemble/state/silence.ts'
+import { ownerOf, stateFileFor } from '../../../src/ensemble/state/state-owner.ts'
 import { CutShortError } from '../../../src/hosts/supervisor/command.ts'
 import { refuseIfUnfinished } from '../../../src/operations/reconfig/change.ts'
 import { configKind } from '../../../src/operations/roll/config/config.ts'
@@ -19,6 +19,7 @@ import type { RollApplied, RollKindOf, RollOptions, RollPhase } from '../../../s
 import { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { writeWindowFile } from '../../helpers/builders/window-file.ts'
 import { findTarget } from '../../helpers/cli/target.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { FakeEnsemble } from '../../helpers/mocks/fake-ensemble.ts'
@@ -242,13 +243,14 @@ test('stops before the next restart if a gate closes during the pause', async ()
 
 test('a roll begun in a maintenance window stops when the window ends', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
-  const window = { live: await findTarget({ inventory: ensemble.inventory }), state: undefined }
-  await startMaintenance({ ...window, forMs: 60_000, why: 'new kernel' })
+  const { target } = await findTarget({ inventory: ensemble.inventory })
+  const file = `${stateFileFor(target, undefined)}.silence`
+  writeWindowFile(file, { owner: ownerOf(target) })
   const stopped = await rolled(
     ensemble,
     doing(async (id) => {
       await ensemble.restart(id)
-      await endMaintenance(window)
+      rmSync(file)
     }),
   )
   expect([order(stopped), stopped.stopped?.code]).toEqual([[1], 'stopped.maintenance-over'])

@@ -1,6 +1,5 @@
 /* `reconfig enable`: surveys the members, then plans one rolling restart or, without an executor, the manual steps. */
 
-import { withWindowFinding } from '../../../change/ensemble/maintenance.ts'
 import { observerOf } from '../../../change/restart/observer.ts'
 import { refusalOf } from '../../../change/restart/refusals.ts'
 import { DOWNTIME } from '../../../change/restart/rollout.ts'
@@ -49,7 +48,7 @@ export async function prepareEnable(
   context: TaskContext,
   prompt: SecretPrompt,
 ): Promise<PreparedEnable> {
-  const found = await withWindowFinding(options.live)
+  const found = options.live
   const { target } = found
   const view = (await observerOf(found, context.signal)).first
   if (view.overview.members.every(({ answer }) => answer === null)) {

@@ -8,7 +8,6 @@
  */
 
 import { unfinishedChange } from '../../../change/ensemble/find.ts'
-import { withWindowFinding } from '../../../change/ensemble/maintenance.ts'
 import { resumePlan, runningRefusal } from '../../../change/ensemble/unfinished.ts'
 import { configText, sameConfig } from '../../../change/restart/config-text.ts'
 import { inRestartOrder } from '../../../change/restart/order.ts'
@@ -32,7 +31,7 @@ import { type HostEvidence, memberIds, type ResumeRollOptions, rebuildRoll } fro
 
 /** Throws the errors of `prepareRoll`, and `usage` for a journal that is not from a roll. */
 export async function prepareResume(options: ResumeRollOptions, context: TaskContext): Promise<Change> {
-  const found = await withWindowFinding(options.live)
+  const found = options.live
   const name = ensembleName(found.target)
   const { ensemble } = name
   const journal = await unfinishedChange<RollJournal>('roll', name, options.journal)
