@@ -19,7 +19,10 @@ test('a line leaves the interface of the last release only with an upgrade step'
 
   const lost = new Set(recorded).difference(new Set(await describeInterface()))
   const steps = upgradeStepsAfter(basename(record, '.txt'), readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'))
-  expect([...lost].filter((line) => !isAnnounced(line, steps))).toEqual([])
+  // The flags and the JSON of a removed command need no steps of their own.
+  const isOfLostCommand = (line: string) =>
+    /^(flag|json) /.test(line) && lost.has(`command ${line.split(' ')[1].replace('-', ':')}`)
+  expect([...lost].filter((line) => !isOfLostCommand(line) && !isAnnounced(line, steps))).toEqual([])
 })
 
 const CHANGELOG = `# Changelog

@@ -1,6 +1,7 @@
 /*
- * Creates the znodes that zkops keeps under /zkops. Servers do not inherit ACLs, and whoever can write these znodes can
- * block changes and silence alerts. So each gets the ACL of its parent, and can be read by monitors without a login.
+ * Creates the znodes that zkops keeps under /zkops. Servers do not inherit ACLs, and a client that may write these
+ * znodes can block changes and silence alerts. So each gets the ACL of its parent, and can be read by monitors without
+ * a login.
  */
 
 import type { Acl, CreateMode, Session } from '../../net/client/session.ts'

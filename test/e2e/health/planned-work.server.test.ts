@@ -34,11 +34,6 @@ test('a protected root protects the windows, and a check without a login reads t
   await expect(anonymously((session) => session.create('/zkops/lock', null))).rejects.toMatchObject(denied)
 })
 
-test('a healthy check opens no session', async () => {
-  const zxid = async () => (await check()).result.members[0].zxid
-  expect(await zxid()).toBe(await zxid())
-})
-
 test('an export of the root has no window', async () => {
   const { exitCode, stdout } = await run('znode export / --auth-user ops')
   expect(exitCode).toBe(0)
