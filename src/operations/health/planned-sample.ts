@@ -59,9 +59,9 @@ async function sampleOnce(run: Run, before: HealthView['before']): Promise<Judge
  * A diagnosis is about the faults, planned or not. So is the probe of one member, because its platform stops the next
  * member as soon as the probe passes.
  */
-function wantsRealState({ effort, server, state, output = 'plain' }: CheckOptions): boolean {
+function wantsRealState({ omitsDiagnose, server, state, output = 'plain' }: CheckOptions): boolean {
   const isProbe = server !== undefined && state === undefined && /^(plain|quiet)/.test(output)
-  return isProbe || effort === 'diagnosis'
+  return isProbe || omitsDiagnose === true
 }
 
 const faultCount = ({ reportedFindings, lacksAnswer }: Judgement): number =>
