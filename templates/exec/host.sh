@@ -92,7 +92,16 @@ describe_own_services() {
   for server do [ "${server%% *}" != "$process" ] || started=${server#* }; done
   select_services "$started" "$process"
   describe_services
+  for server do describe_lost_config "${server%% *}" "${server#* }"; done
 }
+
+# Names the configuration $2 if it is gone, and the process $1 is the member. Without that file, only the port shows it.
+describe_lost_config() (
+  [ ! -e "$2" ] && absence "$2" && [ "$status" = missing ] && shares_root "$1" || exit 0
+  sockets=$(listeners)
+  [ "$1" = "$process" ] || { [ -z "$process" ] && [ -n "$sockets" ] && serves "$1" "$2"; } || exit 0
+  section lost-config "$2"
+)
 
 # Describes what the next start of "process" needs besides its configuration and its data.
 describe_launch() {

@@ -46,14 +46,14 @@ input_sources() {
   sed -nE "s/^([^#]*[ ;&])?([.]|source) +\"?(\/[^ ;\"]+).*/optional \3/p" /dev/null "$@"
 }
 
-# The paths of a server in a container lead to other files here.
-shares_root() { awk '$5 == "/" { root[FILENAME] = $3 $4 } END { exit root[ARGV[1]] != root[ARGV[2]] }' /proc/self/mountinfo "$process/mountinfo"; }
+# The paths of a process $1 in a container lead to other files here.
+shares_root() { awk '$5 == "/" { root[FILENAME] = $3 $4 } END { exit root[ARGV[1]] != root[ARGV[2]] }' /proc/self/mountinfo "$1/mountinfo"; }
 
 # The path $1 may lead to another Java now, through any number of links. A script in its place is judged by its times.
 is_other_java() { [ -n "$bin" ] && [ ! "$1" -ef "$process/exe" ] && [ "$(head -c 2 "$1")" != "#!" ]; }
 
 describe_inputs() (
-  shares_root || exit 0
+  shares_root "$process" || exit 0
   inputs=$(input_sources | awk -v cwd="$cwd" "$inputs_awk")
   IFS=$newline; set -f; set --
   links=""

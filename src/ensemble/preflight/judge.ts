@@ -169,10 +169,13 @@ function dataEvidenceOf(evidence: MemberEvidence, next: NextStart | UnknownStart
 
 /** The modes of the member's own files can be judged even if its zoo.cfg cannot be read. */
 function accessOutcome(
-  { id, release }: MemberEvidence,
+  { id, release, survey }: MemberEvidence,
   next: NextStart | UnknownStart,
   data: DataEvidence | undefined,
 ): Outcome {
+  if (survey?.lostConfig !== undefined) {
+    return no('config.rejected', `server ${id} would not start: ${survey.lostConfig} is gone`, 'Restore that file')
+  }
   if (data !== undefined && data.survey.configSource !== 'guessed') return judgeAccess(id, data.survey, next, release)
   return ifStartKnown(next, (start) => judgeAccess(id, start.survey, start, release))
 }

@@ -159,6 +159,8 @@ export interface Survey {
   readonly inputs?: StartInputs | undefined
   /** The units that its unit requires, and that do not exist or are masked. */
   readonly missingUnits?: readonly string[]
+  /** The configuration with which the server on the client port was started, if that file is gone. */
+  readonly lostConfig?: string | undefined
   /** The unit that has started the process, if that has since been deleted or masked. */
   readonly lostUnit?: string | undefined
   /** The names of the jars that the process has open. Empty if they are hidden, and in a container. */

@@ -11,6 +11,7 @@
  *   output PATH                                  the file to which zkServer.sh redirects the output of the server
  *   inputs, input-times, link-times, account     what its start has read: see inputs.ts
  *   jars, missing-units                          the open jars, and the required units that systemd cannot load
+ *   lost-config PATH                             the configuration of the running server, if that is gone
  *   lost-unit NAME                               the unit of the process, if systemd cannot load that
  *   namespace shared                             the process has the mounts of the script
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
@@ -96,6 +97,7 @@ export function parseSurvey(
     outputFile: outputFileOf(detail('output'), permissions),
     inputs: process && inputsOf(reader, process, files),
     missingUnits: lines('missing-units'),
+    lostConfig: detail('lost-config') || undefined,
     lostUnit: detail('lost-unit') || undefined,
     openJars: lines('jars'),
     logging: loggingFacts(reader),

@@ -262,6 +262,7 @@ test.each([
   ],
   ['the same in a file that it has started with', [set('survey.launchers.0.content', 'JVMFLAGS=-Xmx4gb')], ''],
   ['a flag that only Java can judge', [flags('-XX:+UseConcMarkSweepGC')], 'launcher?'],
+  ['a deleted zoo.cfg', [set('survey.lostConfig', '/conf/zoo.cfg')], 'config.rejected'],
   ['a lost flag', [set('nextCommand.flags', [])], 'jvm-flags~'],
   ['no launcher', [set('nextCommand', undefined)], 'launcher?'],
 
