@@ -17,7 +17,9 @@ input_sources() {
   esac
   sed -n "s|^[^/]* r-xp [^/]*\(/.*[.]so[.0-9]*\)\( (deleted)\)*\$|system \1|p" "$process/maps"
   # The launchers call these programs. With that variable, a program only prints its libraries.
-  for program in bash ps grep sed awk nohup sleep dirname start-stop-daemon; do printf "system "; command -v $program || echo; done
+  for program in bash ps grep sed awk nohup sleep dirname start-stop-daemon; do
+    for place in /usr/bin /bin /sbin; do [ ! -e $place/$program ] || { echo "system $place/$program"; break; }; done
+  done
   for program in ps grep sed awk; do LD_TRACE_LOADED_OBJECTS=1 $program </dev/null; done | sed -n "s|.* => \(/[^ ]*\)/\([^ ]*\) .*|system \1/\2\\${newline}system \1|p"
   printf "config %s\n" "$config" "$dynamic" "${data:+$data/myid}"
   sed "s/^/setting /" "$config"
