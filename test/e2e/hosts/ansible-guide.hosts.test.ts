@@ -79,7 +79,7 @@ describeInFull('the guide', () => {
       ['zoo.cfg.j2', config.replace('ruok', 'ruok,isro'), 'echo isro | nc localhost 2181', /^rw$/],
       ['environment.j2', variables.replace('HEAP=192', 'HEAP=200'), 'pgrep -a java', '-Xmx200m'],
       ['environment.j2', variables.replace('/opt/java', java17), 'pgrep -a java', java17],
-      ['group_vars/all.yml', 'release: "3.10"\n', 'echo srvr | nc localhost 2181', nextRelease],
+      ['group_vars/all.yml', 'release: "3.10"\n', '(echo srvr; sleep 1) | nc localhost 2181', nextRelease],
     ]
     for (const [file, text, question, expected] of steps) {
       const earlier = await pids()

@@ -77,7 +77,7 @@ WantedBy=default.target
 
 const BY_HAND = '/srv/apache-zookeeper-bin'
 const START_BY_HAND = `cd ${BY_HAND} && ZK_SERVER_HEAP=192 SERVER_JVMFLAGS='${SITE_FLAG} ${FRUGAL}' bin/zkServer.sh start`
-const login = (line: string): string => `runuser -u admin -- ssh -n zoo@localhost ${quoted(line)}`
+const login = (line: string): string => `runuser -u admin -- ssh -n zoo@127.0.0.1 ${quoted(line)}`
 
 const manual: Layout = {
   source: "Apache's archive, started from an ssh login as in the Getting Started Guide",
