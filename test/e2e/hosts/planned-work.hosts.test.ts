@@ -8,7 +8,16 @@ import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 
 const LIMIT = { timeout: 400_000 }
-const CHECK = `zkops health check --connect zk1:2181,zk2:2181,zk3:2181 --skip ${LOAD_RULES.join(' ')}`
+const CHECK = `zkops health check --skip ${LOAD_RULES.join(' ')}`
+const PORTS = '--connect zk1:2181,zk2:2181,zk3:2181'
+
+/** Starts a roll that stops the member, and then hangs. */
+async function hangingRoll(ensemble: HostEnsemble, id: number, flags: string): Promise<Running> {
+  const exec = "'ssh {host} sudo systemctl stop zookeeper; sleep 600'"
+  const roll = ensemble.spawn(`roll restart --member ${id} --exec ${exec} ${flags} --execute`)
+  await until('the member has stopped', async () => !(await ensemble.isRunning(id)))
+  return roll
+}
 
 describeInFull.each([
   ['the AdminServer', {}],
@@ -23,13 +32,13 @@ describeInFull.each([
   afterAll(() => ensemble?.[Symbol.asyncDispose]())
 
   /** What cron would mail for the job with this name. */
-  async function mail(job: string, flags = ''): Promise<string> {
+  async function mail(job: string, flags = PORTS): Promise<string> {
     const { stdout, stderr } = await monitor.run(`${CHECK} --state ${job}.json --changes ${flags}`, { user: 'admin' })
     return stdout + stderr
   }
 
   /** Runs a job without a pause until the command has ended, and once more. */
-  async function mailsDuring(command: Running, job: string, flags = ''): Promise<string> {
+  async function mailsDuring(command: Running, job: string, flags = PORTS): Promise<string> {
     let hasEnded = false
     const result = command.result.finally(() => {
       hasEnded = true
@@ -46,23 +55,26 @@ describeInFull.each([
     return ensemble.ids.filter((id) => id !== leader)
   }
 
-  /** Starts a roll that stops the member, and then hangs. */
-  async function hangingRoll(id: number, flags: string): Promise<Running> {
-    const exec = "'ssh {host} sudo systemctl stop zookeeper; sleep 600'"
-    const roll = ensemble.spawn(`roll restart --member ${id} --exec ${exec} ${flags} --execute`)
-    await until('the member has stopped', async () => !(await ensemble.isRunning(id)))
-    return roll
-  }
-
   test('a roll sends no mail, during it or afterwards, and a later restart does', LIMIT, async () => {
-    expect((await mail('busy')) + (await mail('rare')) + (await mail('member', '--member 1'))).toBe('')
+    expect((await mail('busy')) + (await mail('rare')) + (await mail('member', `${PORTS} --member 1`))).toBe('')
     const roll = ensemble.spawn('roll restart --settle 2s --execute')
-    expect(await Promise.all([mailsDuring(roll, 'busy'), mailsDuring(roll, 'member', '--member 1')])).toEqual(['', ''])
+    expect(await Promise.all([mailsDuring(roll, 'busy'), mailsDuring(roll, 'member', `${PORTS} --member 1`)])).toEqual([
+      '',
+      '',
+    ])
     expect(await mail('rare')).toBe('')
 
     await ensemble.restart(await ensemble.leader())
     await followers()
     expect(await mail('rare')).toMatch(/event: health\.(leader-changed|elections)/)
+  })
+
+  test('a new setting sends no mail from a check that reads the hosts', LIMIT, async () => {
+    await monitor.write('zkops.yaml', await ensemble.operator.must('cat zkops.yaml', { user: 'admin' }), 'admin')
+    await followers()
+    expect(await mail('hosts', '')).toBe('')
+    const roll = ensemble.spawn('roll config --set maxClientCnxns=77 --settle 2s --execute')
+    expect(await mailsDuring(roll, 'hosts', '')).toBe('')
   })
 
   test('a window from the operator covers the restarts of all members, until it ends', LIMIT, async () => {
@@ -95,7 +107,7 @@ describeInFull.each([
   test('a second member that dies is mailed', LIMIT, async () => {
     const [restarted, other] = await followers()
     expect(await mail('second')).toBe('')
-    const roll = await hangingRoll(restarted, '')
+    const roll = await hangingRoll(ensemble, restarted, '')
     expect(await mail('second')).toBe('')
     await ensemble.signal('KILL', other)
     await until('the quorum is lost', async () => /CRITICAL/.test(await mail('second')))
@@ -111,12 +123,32 @@ describeInFull.each([
     const job = name.replace(' ', '-')
     const [restarted] = await followers()
     expect(await mail(job)).toBe('')
-    const roll = await hangingRoll(restarted, flags)
+    const roll = await hangingRoll(ensemble, restarted, flags)
     expect(await mail(job)).toBe('')
     if (signal) roll.kill(signal)
     await until('the member is reported', async () => /new: health\.member-down/.test(await mail(job)))
     if (!signal) roll.kill('SIGINT')
     await roll.result
     await ensemble.start(restarted)
+  })
+})
+
+describeInFull('a roll of five voters', () => {
+  test('does not excuse a second member, although the quorum holds', LIMIT, async () => {
+    await using ensemble = await deployEnsemble({ members: 5 })
+    const monitor = await ensemble.network.start('witness', { zkops: PACKAGE })
+    const mail = async () => (await monitor.run(`${CHECK} ${PORTS} --state a.json --changes`, { user: 'admin' })).stdout
+    const leader = await ensemble.leader()
+    const [restarted, other] = ensemble.ids.filter((id) => id !== leader)
+    expect(await mail()).toBe('')
+    const roll = await hangingRoll(ensemble, restarted, '')
+    expect(await mail()).toBe('')
+
+    await ensemble.signal('KILL', other)
+    const message = await mail()
+    expect(message).toContain(`new: health.member-down (server ${other})`)
+    expect(message).not.toContain(`new: health.member-down (server ${restarted})`)
+    roll.kill('SIGINT')
+    await roll.result
   })
 })
