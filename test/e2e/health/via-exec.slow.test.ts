@@ -40,7 +40,8 @@ async function deployment({ hosts = HOSTS, before = '', fields = {}, running = [
       members,
       stderr,
       states: members.map(({ state }) => state),
-      messages: findings.map(({ message }) => message),
+      // The mock members grant no session, which has its own note.
+      messages: findings.filter(({ code }) => code !== 'health.silence-ignored').map(({ message }) => message),
     }
   }
   return { check, zkops }

@@ -60,7 +60,7 @@ async function rolled(
   const applied = (await change.apply()) as RollApplied
   const { plan, refused, findings } = change
   const outcome = applied.stopped === undefined ? 'done' : 'stopped'
-  await expectValid('roll-restart', { plan, refused, findings, outcome, ...applied })
+  await expectValid('roll-restart', { plan, refused, findings, changed: true, outcome, ...applied })
   return applied
 }
 
