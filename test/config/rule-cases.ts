@@ -54,6 +54,7 @@ const ASYNC = ['leader.closeSocketAsync=true', 'learner.closeSocketAsync=true']
 
 export const RULE_CASES: readonly RuleCase[] = [
   { code: 'rejected', first: ['tickTime=2s'], also: ['tick-differs'] },
+  { code: 'rejected', members: [...MEMBERS.slice(0, 2), 'server.3=zk3.example.org:2888:3888 # rack A'] },
   { code: 'rejected', first: ['peerType=leader'], also: ['peer-type'] },
   { code: 'unknown-key', first: ['maxClentCnxns=60'] },
   { code: 'unknown-key', first: ['Server.4=zk4.example.org:2888:3888'] },

@@ -18,7 +18,7 @@ export function* invalidMyidIssues(member: Member): Generator<Issue> {
   } else if (myid.state === 'bad') {
     const { text } = myid
     yield myidIssue(member, `invalid myid ${JSON.stringify(text)}: expected only a number`, { text, ids })
-  } else if (!ensemble.servers.has(myid.id)) {
+  } else if (!ensemble.servers.has(myid.id) && ensemble.unreadable.length === 0) {
     yield myidIssue(member, `the id ${myid.id} is not in the server list`, { id: String(myid.id), ids })
   }
 }

@@ -5,13 +5,13 @@ import { effectiveOf, isOn, settingOf } from '../member.ts'
 import { isSince } from '../release.ts'
 import { isEnsembleMember, isMembershipUnknown } from '../topology.ts'
 import { findMismatches } from './mismatches.ts'
-import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
+import { ensembleRule, filesRule, memberRule, membershipRule, type Rule } from './rule.ts'
 
 /** config.blocking-group skips larger ensembles, because it simulates every failure. */
 const MAX_SIMULATED_VOTERS = 255
 
 export const QUORUM_RULES: readonly Rule[] = [
-  memberRule({
+  membershipRule({
     id: 'L-E07',
     code: 'config.standalone-enabled',
     level: 'MEDIUM',
@@ -113,7 +113,7 @@ export const QUORUM_RULES: readonly Rule[] = [
       }
     },
   }),
-  memberRule({
+  membershipRule({
     id: 'L-E12',
     code: 'config.blocking-group',
     level: 'MEDIUM',
@@ -159,7 +159,7 @@ export const QUORUM_RULES: readonly Rule[] = [
       for (const member of membersWithOracle) {
         const setting = member.settings.get('oraclePath')!
         const voterCount = votersOf(member.ensemble).length
-        if (voterCount !== 2) {
+        if (voterCount !== 2 && !isMembershipUnknown(member)) {
           yield {
             member,
             setting,

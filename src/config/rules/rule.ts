@@ -139,6 +139,13 @@ export function memberRule({ check, ...metadata }: Definition<MemberCheck>): Rul
   return filesRule({ ...metadata, check: checkAll })
 }
 
+/** Creates a rule that counts a member's voters or groups. It is skipped if an entry could not be parsed. */
+export function membershipRule({ check, ...metadata }: Definition<MemberCheck>): Rule {
+  const checkComplete: MemberCheck = (member, context) =>
+    member.ensemble.unreadable.length > 0 ? [] : check(member, context)
+  return memberRule({ ...metadata, check: checkComplete })
+}
+
 /** Creates a rule that compares members, and therefore needs at least two. */
 export function ensembleRule({ check, ...metadata }: Definition): Rule {
   return filesRule({ ...metadata, check: (context) => (context.members.length < 2 ? [] : check(context)) })

@@ -6,7 +6,7 @@ import { votersOf } from '../ensemble.ts'
 import type { Member } from '../member.ts'
 import { isSince } from '../release.ts'
 import { domainsOf, hostKind } from '../topology.ts'
-import { type MemberIssue, memberRule, type Rule } from './rule.ts'
+import { type MemberIssue, membershipRule, type Rule } from './rule.ts'
 
 const MAX_RECOMMENDED_VOTERS = 7
 
@@ -33,7 +33,7 @@ function* sharedHostIssues({ ensemble }: Member): Iterable<MemberIssue> {
 }
 
 export const VOTER_RULES: readonly Rule[] = [
-  memberRule({
+  membershipRule({
     id: 'L-E01',
     code: 'config.two-voters',
     level: 'HIGH',
@@ -53,7 +53,7 @@ export const VOTER_RULES: readonly Rule[] = [
       }
     },
   }),
-  memberRule({
+  membershipRule({
     id: 'L-E02',
     code: 'config.even-voters',
     level: 'MEDIUM',
@@ -73,7 +73,7 @@ export const VOTER_RULES: readonly Rule[] = [
       }
     },
   }),
-  memberRule({
+  membershipRule({
     id: 'L-E03',
     code: 'config.one-voter',
     level: 'HIGH',
@@ -92,7 +92,7 @@ export const VOTER_RULES: readonly Rule[] = [
       }
     },
   }),
-  memberRule({
+  membershipRule({
     id: 'L-E04',
     code: 'config.many-voters',
     level: 'LOW',
@@ -111,7 +111,7 @@ export const VOTER_RULES: readonly Rule[] = [
       }
     },
   }),
-  memberRule({
+  membershipRule({
     id: 'L-E05',
     code: 'config.domain-majority',
     level: 'HIGH',
@@ -136,7 +136,7 @@ export const VOTER_RULES: readonly Rule[] = [
       }
     },
   }),
-  memberRule({
+  membershipRule({
     id: 'L-E06',
     code: 'config.two-domains',
     level: 'HIGH',
