@@ -5,6 +5,7 @@ import { quoted } from '../../support/shell-words.ts'
 import type { Draft } from './draft.ts'
 import { isStandingRisk } from './finding-roles.ts'
 import type { ExaminedDirectory } from './inputs/directories.ts'
+import { incomplete } from './inputs/inputs.ts'
 import type { LiveState } from './live/present.ts'
 import type { LogFinding } from './log-findings.ts'
 import { isDataFault } from './problem.ts'
@@ -107,25 +108,41 @@ function confirmedFault(
   }
 }
 
+/** These findings of the doctor describe what was copied, and not the server. */
+const MISSING_DIRECTORIES: Readonly<Record<string, string>> = {
+  'data.dir-unknown': 'dataDir',
+  'data.log-dir-unknown': 'dataLogDir',
+}
+
 /** The doctor's findings that were not merged into a logged fault. The reason for its prediction comes first. */
 function doctorFindings(
-  { result, isHealthy, server, command }: ExaminedDirectory,
+  { result, isHealthy, server, directory, command }: ExaminedDirectory,
   mergedFindings: ReadonlySet<Finding>,
 ): readonly Draft[] {
   const { reason: predictedCode } = result.prediction
-  const findings = result.findings.filter((finding) => !mergedFindings.has(finding))
+  // Logs that were not copied are no fault of the server.
+  const lacksLogDir = result.findings.some(({ code }) => code === 'data.log-dir-unknown')
+  const isFromCopy = ({ code }: Finding): boolean => lacksLogDir && code === 'data.no-logs'
+  const findings = result.findings.filter((finding) => !mergedFindings.has(finding) && !isFromCopy(finding))
   // The doctor can exit with 1 on findings that are only informational, such as an unknown release. They are then
   // raised to warnings.
   const isDoubtful = !isHealthy && result.findings.every(({ severity }) => severity === 'info')
   return findings
     .sort((a, b) => Number(b.code === predictedCode) - Number(a.code === predictedCode))
-    .map((finding) => ({
-      ...(server === null ? {} : { member: String(server) }),
-      ...finding,
-      severity: isDoubtful ? 'warning' : finding.severity,
-      source: 'doctor',
-      next: finding.code === predictedCode || forbidsStop(finding) ? (repairCommand(result) ?? command) : command,
-    }))
+    .map((finding): Draft => {
+      const missingDirectory = MISSING_DIRECTORIES[finding.code]
+      if (missingDirectory !== undefined) {
+        const message = `the check of ${directory} is incomplete, because ${finding.message}`
+        return incomplete('warning', message, undefined, `Pass the server's ${missingDirectory} as another argument.`)
+      }
+      return {
+        ...(server === null ? {} : { member: String(server) }),
+        ...finding,
+        severity: isDoubtful ? 'warning' : finding.severity,
+        source: 'doctor',
+        next: finding.code === predictedCode || forbidsStop(finding) ? (repairCommand(result) ?? command) : command,
+      }
+    })
 }
 
 /**
