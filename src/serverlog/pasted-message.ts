@@ -15,7 +15,7 @@ const NETWORK_ERROR =
   /Connection (?:refused|reset)|(?:Connection|Operation|Read) timed out|No route to host|Network is unreachable|Broken pipe|Unresolved ?address|getaddrinfo|Too many connections|Address already in use|\b\w*(?:Connect|ConnectTimeout|NoRouteToHost|UnknownHost|Bind|SSL\w*)Exception/gi
 
 export function normalizeMessage(message: string): string {
-  const singleSpaced = message.replace(/ {2,}/g, ' ')
+  const singleSpaced = message.replace(/[ \u00a0]+/g, ' ')
   return normalizeLiterals(withoutForeignErrors(singleSpaced))
 }
 

@@ -11,6 +11,8 @@ import { TextWindow } from './window.ts'
 const CONTEXT_BYTES = 16 * 1024
 /** V8 maps and unmaps fresh pages for every string of 128 KiB or more. */
 export const WINDOW_BYTES = 124 * 1024
+/** U+00A0 in UTF-8. A log that was copied from a web page has it in place of spaces. */
+const NO_BREAK_SPACE = Buffer.from('\u00a0')
 const LEVEL_SAMPLE_BYTES = 4 << 20
 /** These exclude the lines of Bitnami's start script, the status lines of logback, and log4j's settings. */
 const LEVELS = ['INFO', 'WARN', 'ERROR'].map(
@@ -41,7 +43,7 @@ export async function scanLog(file: string, read: Read, options: ScanOptions): P
   for (;;) {
     while (!isEof && filledBytes < WINDOW_BYTES) {
       const count = await read(buffer.subarray(filledBytes))
-      filledBytes += count
+      filledBytes = replaceNoBreakSpaces(buffer.subarray(0, filledBytes + count), filledBytes)
       isEof = count === 0
     }
     normalizeBareCarriageReturns(buffer.subarray(0, filledBytes))
@@ -71,6 +73,14 @@ function sampleLevels(window: TextWindow, levels: Set<string>): void {
 function endsWithEmptyLine(bytes: Buffer): boolean {
   const last = bytes.at(-1)
   return last === undefined || last === LINE_FEED || last === CARRIAGE_RETURN
+}
+
+/** Returns the new length. The bytes before `newStart` have no such space, but may end with the first half of one. */
+function replaceNoBreakSpaces(bytes: Buffer, newStart: number): number {
+  const first = bytes.indexOf(NO_BREAK_SPACE, Math.max(0, newStart - 1))
+  if (first === -1) return bytes.length
+  const rest = bytes.toString('latin1', first).replaceAll(NO_BREAK_SPACE.toString('latin1'), ' ')
+  return first + bytes.write(rest, first, 'latin1')
 }
 
 /** Replaces each bare CR with LF. Trailing CRs are handled in the next window, which includes them as context. */

@@ -23,6 +23,17 @@ function line(second: number, message: string): string {
   return `${time},000 [myid:1] - WARN  [main:Class@1] - ${message}\n`
 }
 
+test('non-breaking spaces give the same events, wherever a window ends', async () => {
+  const message =
+    'fsync-ing the write ahead log in SyncThread:1 took 2100ms which will adversely effect operation latency'
+  for (const padding of [0, WINDOW_BYTES - 11, WINDOW_BYTES - 12]) {
+    const log = `${'\n'.repeat(padding)}${line(1, message)}`
+    const textsOf = async (text: string) => (await scan(text)).map((event) => [event.kind, event.line, event.text])
+    expect(await textsOf(log.replaceAll(' ', '\u00a0'))).toEqual(await textsOf(log))
+    expect(await textsOf(log)).not.toEqual([])
+  }
+})
+
 test('every rule has a searchable literal and declared codes', async () => {
   expect(LITERALS.filter((literal) => literal.length < MIN_LITERAL_BYTES || /["/<>&\\]/.test(literal))).toEqual([])
   for (const code of new Set([
