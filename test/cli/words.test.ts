@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import * as fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FIRST_SCREEN } from '../../src/cli/first-screen.ts'
 import { boundedLines } from '../../src/cli/terminal/read-lines.ts'
 import { shellLine } from '../../src/cli/words/shell-line.ts'
@@ -142,6 +142,8 @@ test.each([
   ['znode getacls /a', 'Did you mean: zkops znode getAcl /a'],
   ['see /a', 'See zkops --help.'],
   ['-server zk1:2181 setquota -n 5 "/a b" -y', "Run: zkCli.sh -server zk1:2181 setquota -n 5 '/a b'"],
+  ['setquota -n 5 /a', 'Run: zkCli.sh -server HOST:PORT setquota -n 5 /a'],
+  ['srst -c ssh://zk1', 'Run: echo srst | nc HOST PORT'],
   ['mv /a /b -c zk1', 'Run: zkops cp /a /b -c zk1 && zkops rm -r /a -c zk1'],
   ['ls / --auth digest:bob:s3cret', 'Run: zkops ls / --auth-user bob'],
   ['addauth digest bob:s3cret', 'Run: zkops shell --auth-user bob'],
@@ -151,6 +153,14 @@ test.each([
   ['srst -c zk1:2182', 'Run: echo srst | nc zk1 2182'],
 ])('%s leads to one line', async (line, hint) => {
   expect(await hintOf(line)).toBe(hint)
+})
+
+test('the advice for a word keeps sudo', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.stubEnv('SUDO_COMMAND', '/usr/bin/zkops whoami')
+  vi.stubEnv('USER', 'root')
+  vi.stubEnv('PATH', '/usr/bin')
+  expect(await hintOf('whoami')).toBe('Run: echo whoami | sudo zkops shell')
 })
 
 test('-h asks for help, except with the words that print sizes', () => {

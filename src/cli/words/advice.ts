@@ -5,6 +5,7 @@ import { isHostAddress } from '../../support/host-address.ts'
 import { call, quoted } from '../../support/shell-words.ts'
 import type { Advice } from '../../support/words/table.ts'
 import { withTargetVariables } from '../../target/select.ts'
+import { programWords } from '../advice/invocation.ts'
 import { argumentsOf, isConnectFlag, isLoginFlag, isTargetFlag, mayBeAddress, type Token, wordsOf } from './tokens.ts'
 
 export interface AdvisedLine {
@@ -19,7 +20,9 @@ export interface AdvisedLine {
 /** Matches `{key}` with the preceding space, so that the space is dropped together with an empty value. */
 const PLACEHOLDER = /( ?)\{([\w,]*)\}/g
 /** Captures the first host of a connect string, without IPv6 brackets, and its port. */
-const FIRST_SERVER = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/
+const FIRST_SERVER = /^\[?([^,/]*?)\]?(?::(\d+|PORT))?(?:[,/]|$)/
+const UNKNOWN_ADDRESS = 'HOST:PORT'
+const PROGRAM = /(?<=^|[|&] )zkops(?= )/g
 const ACCESS_FLAG = /^--(sudo(-password-file)?|jaas|client-config|tls-\w+)$/
 const ZKOPS_ONLY_SWITCH = /^(-y|--(yes|execute|dry-run|json))$/
 
@@ -57,7 +60,7 @@ export function adviceError({ why, run }: Advice, line: AdvisedLine): ZkopsError
   const hint =
     line.isInShell && shellSteps.length > 1
       ? `Type ${shellSteps.join(' and, if that succeeds, ')}.`
-      : `Run: ${fill(run)}`
+      : `Run: ${fill(run.replace(PROGRAM, () => programWords(process.env)))}`
   const name = line.name.join(' ')
   if (line.cause !== undefined) {
     return new ZkopsError('usage', `${name} has no flag ${line.cause.flag}: ${why}`, { hint })
@@ -100,11 +103,10 @@ function extractUserName(cause: Token | undefined, args: readonly string[]): str
   return 'USER'
 }
 
-/** Other tools need a client address. If the line selects its servers in another way, the user must fill that in. */
+/** Other tools need a client address. Unless the line or ZKOPS_CONNECT has one, the user must fill it in. */
 function chooseClientAddress(tokens: readonly Token[]): string {
   const typedConnect = tokens.find(hasConnectAddress)?.value
-  if (typedConnect === undefined && tokens.some(selectsTarget)) return 'HOST:2181'
-  const { connect, ensemble } = withTargetVariables({ connect: typedConnect }, process.env)
-  if (connect && !isHostAddress(connect)) return connect
-  return connect || ensemble ? 'HOST:2181' : 'localhost:2181'
+  if (typedConnect === undefined && tokens.some(selectsTarget)) return UNKNOWN_ADDRESS
+  const { connect } = withTargetVariables({ connect: typedConnect }, process.env)
+  return connect && !isHostAddress(connect) ? connect : UNKNOWN_ADDRESS
 }
