@@ -118,7 +118,7 @@ export abstract class ZkopsCommand extends Command {
   private readonly copies: MemberCopy[] = []
   private sudoVariable: string | undefined
   private exitsAfterOutput = false
-  private isTextOutput = true
+  protected isTextOutput = true
   protected isInShell = false
   protected redirection: Redirection | undefined
 

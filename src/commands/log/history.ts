@@ -60,7 +60,8 @@ export default class LogHistory extends ZkopsCommand {
     const logs = await openInput({ ...this.input(flags), logPaths, window: flags, needsState: true }, 'logs')
     this.report(logs.findings)
     const window = await resolveSelection(flags, logs)
-    const audit = await this.auditLogs(flags.audit, flags, [...logPaths, flags.repo])
+    const inputs = [...logPaths, flags.repo]
+    const audit = await this.auditLogs(flags.audit, flags, inputs)
 
     const options = { format: flags.format, style: this.stdoutTerminal.style, ...valueOptions(flags) }
     const document = historyDocument(path, flags.recursive, options)
@@ -86,12 +87,25 @@ export default class LogHistory extends ZkopsCommand {
       document.end(part)
       if (!isJson) this.reportAfterOutput(part.findings)
       if (part.kind === 'done') {
+        await this.noteAuditLog(flags, inputs)
         const result = document.result(part)
         return { ...result, findings: [...logs.findings, ...result.findings] }
       }
       if (!part.readable) process.exitCode = ExitCode.Input
     }
     return undefined
+  }
+
+  private async noteAuditLog(
+    flags: SelectingFlags & { readonly audit: string[] | undefined },
+    inputs: readonly (string | undefined)[],
+  ): Promise<void> {
+    if (flags.audit !== undefined || !this.isTextOutput) return
+    const servers = await membersOfInput(flags, inputs, this.targets)
+    const server = servers.find(({ id }) => id === this.targets.member)
+    if (server === undefined) return
+    const { auditAdvice } = await import('../../input/audit-advice.ts')
+    this.noteCoverage(await auditAdvice(server, this.signal))
   }
 
   private async auditLogs(paths: string[] | undefined, flags: SelectingFlags, inputs: readonly (string | undefined)[]) {

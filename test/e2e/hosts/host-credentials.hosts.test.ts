@@ -103,6 +103,7 @@ describeInFull('the client settings of zkCli.sh', { timeout: 900_000 }, () => {
 
     // Each member has audited its own client. At first, server 2 has had none.
     const history = `zkops log history /private --audit ${AUDIT}`
+    expect(await member.type('sudo zkops history /private')).toContain(`add: --audit ${AUDIT}\n`)
     expect(await operator.type(`${history} ${ADDRESS}`)).toMatch(/audit: .*CN=ops/)
     await member.type(`${ZKCLI} -server zk2:2281 set /private value2`)
     await ensemble.onHosts([1, 2], `chmod 600 ${AUDIT}`)
