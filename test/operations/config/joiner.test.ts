@@ -126,6 +126,16 @@ dynamicConfigFile=/etc/zookeeper/zoo.cfg.dynamic
     expect(next.join()).toContain("zkops reconfig add 'server.5=[2001:db8::5]:2888:3888:observer;2181'")
   })
 
+  test('names the files that the copied settings of zkCli.sh need', async () => {
+    write('zoo.cfg', STATIC)
+    const flags = '-Dzookeeper.ssl.keyStore.location=/keys/ops.p12 -Dzookeeper.ssl.keyStore.password=s3cret'
+    write('java.env', `CLIENT_JVMFLAGS="${flags} -Djava.security.auth.login.config=/keys/client.jaas"\n`)
+    const { findings } = (await plan()).change
+    const message = expect.stringMatching(/need \/keys\/ops.p12, \/keys\/client.jaas$/)
+    expect(findings).toContainEqual(expect.objectContaining({ code: 'joiner.own-files', message }))
+    expect(JSON.stringify(findings)).not.toContain('s3cret')
+  })
+
   test('private files stay private, and key stores are reported', async () => {
     write(
       'zoo.cfg',

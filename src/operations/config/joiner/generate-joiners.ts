@@ -20,7 +20,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Installer } from '../generate/service.ts'
 import type { JoinerOptions } from './joiner.ts'
 import type { Listing } from './listing.ts'
-import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
+import { clientFiles, type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
 import type { Peer } from './peer.ts'
 import { installerOf } from './service.ts'
 import { copiedTexts, peerOf, type ServiceInputs, serviceFindings } from './service-source.ts'
@@ -124,6 +124,7 @@ function copyFindings(
   return [
     ...(service.source.findings ?? []),
     ...ownFiles(sourceMember),
+    ...clientFiles(sourceMember, service.source.companions),
     ...reconfigFindings(sourceMember, release),
     ...joiners.flatMap(({ line }) => hostFindings(sourceMember, line, copiedTexts(service))),
     ...serviceFindings(service),

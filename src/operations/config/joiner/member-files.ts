@@ -1,6 +1,7 @@
 /* Collects the inputs for a new member's files and checks the result, for any source. */
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import type { SiteFile } from '../../../change/install/stage.ts'
+import { launcherFlags } from '../../../config/client/launcher.ts'
 import { readLauncherEnv } from '../../../config/files/launcher-env.ts'
 import { isProblem } from '../../../config/files/problem.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
@@ -77,4 +78,21 @@ export function ownFiles(member: Member): readonly Finding[] {
   const message = `the new member needs its own ${fileSettings.map(({ key }) => key).join(', ')}`
   const evidence = { files: fileSettings.map(({ key, value }) => ({ key, value })) }
   return [joinerFinding('joiner.own-files', 'info', message, { file: member.file, evidence })]
+}
+
+/** Reports the files that the copied settings of zkCli.sh name. zkops uses them too, when it runs on the new member. */
+export function clientFiles({ file, flags }: Member, companions: readonly JoinerFile[]): readonly Finding[] {
+  const readFile = (path: string): string | undefined => {
+    const companion = companions.find(({ name }) => name === basename(path))
+    return companion && Buffer.from(companion.bytes).toString()
+  }
+  const serverPaths = [...flags.values()].map(({ value }) => value)
+  const files = launcherFlags({ directory: dirname(file), variables: {}, readFile }).client.flatMap(({ text }) => {
+    const [, key = '', value = ''] = /^-D([^=]+)=(.*)/.exec(text) ?? []
+    return OWN_FILES.test(key) && !serverPaths.includes(value) ? [{ key, value }] : []
+  })
+  if (files.length === 0) return []
+  const message = `zkCli.sh and zkops on the new member need ${files.map(({ value }) => value).join(', ')}`
+  const remedy = 'Copy the files from a member, with their owners and modes.'
+  return [joinerFinding('joiner.own-files', 'info', message, { evidence: { files }, remedy })]
 }
