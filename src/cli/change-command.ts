@@ -111,11 +111,15 @@ export abstract class ChangeCommand extends ZkopsCommand {
     { typed: confirmation = null, ...change }: Change & { readonly typed?: string | null | undefined },
     flags: LossFlags,
   ): Promise<PlanResult | ChangeResult> {
-    if (confirmation !== null && change.refused === null && flags.execute) {
-      const requiredBy = flags['accept-loss'] ? '--accept-loss with --execute' : '--execute'
-      requireConfirmation(requiredBy, flags.confirm, confirmation)
-    }
+    if (confirmation !== null && change.refused === null) this.checkConfirmation(flags, confirmation)
     return this.change(change, flags, confirmation)
+  }
+
+  /** Throws `usage` if --execute lacks this --confirm. */
+  protected checkConfirmation(flags: LossFlags, confirmation: string): void {
+    if (!flags.execute) return
+    const requiredBy = flags['accept-loss'] ? '--accept-loss with --execute' : '--execute'
+    requireConfirmation(requiredBy, flags.confirm, confirmation)
   }
 
   /** Every change to members passes here, so that none reaches the ensemble of another context or engine. */

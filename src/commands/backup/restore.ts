@@ -108,7 +108,8 @@ export default class BackupRestore extends ChangeCommand {
       const { changeOnPodsWithin } = await import('../../operations/member/on-pods.ts')
       const attempt = { command: 'backup:restore', argv: withoutConsent(this.argv), program: 'zkops' }
       const repeat = (addedFlags: readonly string[]): string => lineWith(addedFlags, attempt)
-      const request = { ...install, hold: flags.hold === true, repeat }
+      const checkConfirmation = (name: string): void => this.checkConfirmation(flags, name)
+      const request = { ...install, hold: flags.hold === true, repeat, checkConfirmation }
       const dialog = this.podDialog(flags)
       return changeOnPodsWithin('backup restore', request, dialog, (use) => withInstalledRestore(options, request, use))
     }

@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import { membershipIn, originFindings } from '../../backup/origin.ts'
+import { unfinishedJob } from '../../change/install/job.ts'
 import { idOfSite, onEach } from '../../change/install/site.ts'
 import { stageFiles } from '../../change/install/stage.ts'
 import { releaseOf } from '../../config/release.ts'
@@ -27,10 +28,16 @@ import { restoreParts } from './restore-parts.ts'
 import { type RestoredTree, restoredTree } from './restored-tree.ts'
 import { treeWithUnsavedData } from './unsaved-data.ts'
 
+interface InstallRequest extends InstallOptions {
+  readonly repeat: Repeat
+  /** Throws if the restore would run without a prompt, and the user has not passed this name. */
+  checkConfirmation(ensemble: string): void
+}
+
 /** Plans the restore, and passes it to `use`. Throws `usage` and `input.*`. */
 export async function withInstalledRestore<T>(
   options: Omit<RestoreOptions, 'output'>,
-  { repeat, ...install }: InstallOptions & { readonly repeat: Repeat },
+  { repeat, checkConfirmation, ...install }: InstallRequest,
   use: (change: JobChange) => Promise<T>,
 ): Promise<T> {
   const { target, findings } = install.live
@@ -41,6 +48,10 @@ export async function withInstalledRestore<T>(
     const attendance = { servers: target.servers, reachedIds: sites.map(idOfSite) }
     return use(refusedChange(plan, withReplacementAdvice(refused, attendance, repeat), findings))
   }
+
+  // Building the tree takes long. Whether an interrupted restore needs a confirmation is known only afterwards.
+  const needsConfirmation = sites.some(holdsData) && (await unfinishedJob(target)) === undefined
+  if (needsConfirmation && target.ensemble !== null) checkConfirmation(target.ensemble)
 
   const destination = { target, findings, members, install }
   return withTreeForMembers(options, install, sites, use, (catalog, tree, request) =>

@@ -25,6 +25,10 @@ describeOnHosts('a member with an older release than the default', () => {
     expect(await type('cat gen/1/*')).toContain('# ZooKeeper 3.8,')
 
     await type(BACKUP)
+    // The missing confirmation is reported before the repository is opened.
+    expect(await type('zkops backup restore --repo absent --ensemble prod --install --execute', 2)).toContain(
+      '--confirm prod',
+    )
     expect(await type(DRILL)).toContain('ZooKeeper 3.8.6 (the jars of server 1) started')
     expect(await type('ls -d cache/zookeeper /tmp/zkops-jars-* /var/tmp/zkops-jars-* 2>/dev/null || true')).toBe('')
   })
