@@ -255,7 +255,7 @@ describeInFull('a change of flags', () => {
     expect(refused).toMatchObject({ code: 'refused.not-writable', why: denied })
     const profile = `${/zkops roll config .*/.exec(generated.stdout)![0]} --execute`
     expect((await roll(ensemble, profile, 5)).refused).toMatchObject({ why: denied })
-    const { findings } = await roll(ensemble, `${profile} --accept heap`)
+    const { findings } = await roll(ensemble, `${profile} --accept heap --accept untested-start`)
     expect(findings).toContainEqual(expect.objectContaining({ code: 'roll.heap-not-applied', message: denied }))
   })
 
