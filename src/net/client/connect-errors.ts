@@ -14,10 +14,12 @@ export function refused(connect: string, why: string): ZkopsError {
   })
 }
 
-export function noSession({ connect, timeoutMs }: SessionOptions, why?: string): ZkopsError {
+export function noSession({ connect, timeoutMs, tls }: SessionOptions, why?: string): ZkopsError {
   const message = `${connect} did not accept a session within ${timeoutMs} ms${why === undefined ? '' : `: ${why}`}`
   return new ZkopsError('server.timeout', message, {
-    hint: 'Check that the ensemble has a quorum and that this is a client port. A TLS port needs --tls-ca.',
+    hint: tls
+      ? 'Check that the ensemble has a quorum and that this is its TLS client port. On a slow host, raise --timeout.'
+      : 'Check that the ensemble has a quorum and that this is a client port. A TLS port needs --tls-ca.',
   })
 }
 

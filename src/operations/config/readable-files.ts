@@ -1,5 +1,6 @@
 /* Finds the secrets and data files of a member that every user of its host can read. */
 
+import { dirname } from 'node:path'
 import { type Member, settingOf } from '../../config/member.ts'
 import { lintFinding } from '../../config/rules/rule.ts'
 import { secretSettings } from '../../config/secret-settings.ts'
@@ -60,11 +61,19 @@ function privatePaths(member: Member, { prefix, dataDir, dataLogDir }: MemberPla
 }
 
 function findingFor({ kind, path, key }: PrivatePath, member: Member, { prefix }: MemberPlace): Finding {
+  const closeDirectory = (directory: string): string =>
+    `Check that the server's user owns the directory, and run on its host: ${call('chmod', 'o-rwx', directory)}`
   if (kind !== 'data') {
     const file = prefix + path
-    return lintFinding('config.world-readable', 'MEDIUM', `${file} is world-readable`, { file, key })
+    const isRewritten = file === member.file && settingOf(member, 'reconfigEnabled')?.value.toLowerCase() === 'true'
+    const remedy = `With reconfig, the server replaces this file and resets its mode. ${closeDirectory(dirname(path))}`
+    const details = { file, key, ...(isRewritten && { remedy }) }
+    return lintFinding('config.world-readable', 'MEDIUM', `${file} is world-readable`, details)
   }
   const message = `every user of the host can read the data files in ${path}, whatever the ACLs of the znodes`
-  const remedy = `Check that the server's user owns the directory, and run on its host: ${call('chmod', 'o-rwx', path)}`
-  return lintFinding('config.data-readable', 'MEDIUM', message, { file: member.file, key, remedy })
+  return lintFinding('config.data-readable', 'MEDIUM', message, {
+    file: member.file,
+    key,
+    remedy: closeDirectory(path),
+  })
 }

@@ -21,6 +21,12 @@ describe.each(['on the host', 'through a mock exec'])('lint %s', (route) => {
     return JSON.parse(stdout).findings.filter(({ code }) => EXPOSURE.test(code))
   }
 
+  test('advises to close the directory of a zoo.cfg that the server rewrites', async () => {
+    using member = new ExecMember({ isMinimal: route !== 'on the host' })
+    writeOpen(member.config, 'ssl.trustStore.password=Kst0re\nreconfigEnabled=true\n')
+    expect((await exposure(member))[0].remedy).toContain(`chmod o-rwx ${dirname(member.config)}`)
+  })
+
   test('reports open secrets and data, until the printed remedy and a closed directory hide them', async () => {
     using member = new ExecMember({ isMinimal: route !== 'on the host' })
     const conf = dirname(member.config)

@@ -261,7 +261,11 @@ export const RESOURCE_RULES: readonly Rule[] = [
       const percent = (topClient.connections * 100) / maxClientCnxns
       const severity = severityOf(percent, limits)
       if (severity === null) return
-      const message = `${topClient.address} has ${topClient.connections} of ${maxClientCnxns} connections`
+      const { address, connections: count } = topClient
+      const message =
+        count > maxClientCnxns
+          ? `${address} has ${count} connections, and maxClientCnxns is ${maxClientCnxns}`
+          : `${address} has ${count} of ${maxClientCnxns} connections`
       yield { severity, message, evidence: { ...topClient, limit: maxClientCnxns, percent: rounded(percent) } }
     },
   }),
