@@ -16,7 +16,7 @@ export default class BackupVerify extends ZkopsCommand {
   static override summary = 'Verify every object and the digest chain of the backups.'
   static override description = [
     'Check the SHA-256 of every stored object, and replay every restorable range against its digests (3.6 and later). The result lists what is restorable despite any damage. Without --identity, the objects of an encrypted repository are checked but not replayed.',
-    "--drill also starts a temporary sandbox server from the backup, and compares the data, stat and ACL of every znode. It requires Java, and runs the members' release, with their jars if zkops reaches a host. Only --zookeeper downloads a release.",
+    "--drill also starts a temporary sandbox server from the backup, and compares the data, stat and ACL of every znode. It requires Java, and runs the members' release. Only --zookeeper downloads one.",
     'Without --repo, backup.repo in zkops.yaml is used; an address (zkops help targets) names no repository. Exits with 1 if anything is damaged or the drill fails.',
   ].join('\n\n')
   static override examples = [
@@ -32,7 +32,7 @@ export default class BackupVerify extends ZkopsCommand {
     ...TIME_ZONE,
     timeline: Flags.integer({ summary: 'Timeline for the drill (default: the newest).', min: 1, ...DRILL }),
     zookeeper: zookeeperRelease({
-      summary: "ZooKeeper release for the drill, downloaded if needed (default: the members').",
+      summary: "ZooKeeper release or release line for the drill (default: the members').",
       ...DRILL,
     }),
     'zookeeper-home': directoryFlag({ summary: 'Extracted ZooKeeper distribution for the drill.', ...DRILL }),
