@@ -1,6 +1,6 @@
 /* Chooses the source of the password for sudo: a file, the environment or the terminal. */
 
-import { interrupted, isKind } from '../support/errors.ts'
+import { interrupted } from '../support/errors.ts'
 import type { SudoPasswordSource } from '../support/sudo-password.ts'
 import { clearProgressBefore } from './terminal/progress.ts'
 
@@ -25,27 +25,22 @@ export function takeSudoVariable(): string | undefined {
 
 /** Throws `input.*` for a file that cannot be read. */
 export async function chooseSudoSource({ file, variable, command }: Choices): Promise<SudoPasswordSource | undefined> {
-  if (file !== undefined) return fileSource(file)
+  if (file !== undefined) return (await import('../target/sudo-password-file.ts')).fileSource(file)
   if (variable !== undefined) return { origin: `in ${VARIABLE}`, read: async () => variable }
   if (command === undefined || !process.stderr.isTTY) return undefined
   return { origin: 'that was typed', read: (host) => askPassword(host, command) }
 }
 
-async function fileSource(file: string): Promise<SudoPasswordSource> {
-  const { sudoPasswordIn } = await import('../target/sudo-password-file.ts')
-  const password = sudoPasswordIn(file)
-  return { origin: `in ${file}`, read: async () => password }
-}
-
-/** Ctrl-C at the prompt sends no signal, so it ends the command here. */
+/** Ctrl-C and Ctrl-D at the prompt send no signal, so they end the command here. */
 async function askPassword(host: string, command: AbortController): Promise<string> {
   const { askSecret, NoTerminalError } = await import('./terminal/ask-secret.ts')
+  const { withoutScreen } = await import('./terminal/screen.ts')
   clearProgressBefore(STDERR_FD)
   try {
-    return await askSecret(`Password for sudo on ${host}: `, command.signal)
+    return await withoutScreen(() => askSecret(`Password for sudo on ${host}: `, command.signal))
   } catch (error) {
     if (error instanceof NoTerminalError) return ''
-    if (isKind(error, 'usage')) command.abort(interrupted())
-    throw error
+    command.abort(interrupted())
+    throw interrupted()
   }
 }

@@ -16,8 +16,9 @@ export async function askSecret(question: string, signal: AbortSignal): Promise<
     import('node:stream'),
   ])
   const nullOutput = new Writable({ write: (_chunk, _encoding, done) => done() })
-  process.stderr.write(question)
   const terminal = createInterface({ input: keyboard.input, output: nullOutput, terminal: true })
+  // The echo is off by now, so a program that answers at once does not show the secret.
+  process.stderr.write(question)
   try {
     const closed = new Promise<string>((_, reject) =>
       terminal.once('close', () => reject(new ZkopsError('usage', 'no password was entered'))),

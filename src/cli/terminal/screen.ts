@@ -47,6 +47,11 @@ export function hasScreen(output: NodeJS.WriteStream, environment: NodeJS.Proces
   return output.isTTY === true && environment.TERM !== 'dumb' && environment.TERM !== ''
 }
 
+let currentScreen: AlternateScreen | undefined
+
+/** Gives the terminal and the keys to a prompt, and then shows the screen again, if there is one. */
+export const withoutScreen = <T>(prompt: () => Promise<T>): Promise<T> => currentScreen?.lend(prompt) ?? prompt()
+
 export function openScreen(events: ScreenEvents): Screen {
   const screen = new AlternateScreen(events)
   screen.open()
@@ -67,6 +72,7 @@ class AlternateScreen implements Screen {
   }
 
   open(): void {
+    currentScreen = this
     process.on('exit', this.leave)
     // Leave the alternate screen before an exception is printed, or the report would disappear with it.
     process.on('uncaughtExceptionMonitor', this.leave)
@@ -94,7 +100,17 @@ class AlternateScreen implements Screen {
     if (text !== '') writeAll(STDOUT_FD, Buffer.from(text))
   }
 
+  async lend<T>(prompt: () => Promise<T>): Promise<T> {
+    this.close()
+    const answer = await prompt()
+    this.open()
+    if (this.isInputTty) process.stdin.resume()
+    this.repaint()
+    return answer
+  }
+
   close(): void {
+    currentScreen = undefined
     this.leave()
     clearTimeout(this.resumeTimer)
     this.keys.cancel()

@@ -6,6 +6,7 @@ import type { ServerWork } from '../../change/install/servers.ts'
 import { inTurn, onEach, sitesName } from '../../change/install/site.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { throughExec } from '../../net/remote/command.ts'
+import { withPrompt } from '../../net/remote/sudo/typed.ts'
 import { type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { plural } from '../../support/plural.ts'
 import { sha256 } from '../../support/sha256.ts'
@@ -155,5 +156,5 @@ function undoCommand({ executor, service, needs: { unit, dataDir, logDir } }: Ne
   const rename = (path: string): string => call('mv', `${path}/version-2`, `${path}/version-2.${Date.now()}`)
   const disable = unit === null ? [] : [call('systemctl', 'disable', unit)]
   const commands = [...disable, ...[...new Set([dataDir, logDir])].map(rename)]
-  return `${service!.stop.text} && ${throughExec(commands.join(' && '), executor.exec, executor).text}`
+  return `${withPrompt(service!.stop.text)} && ${withPrompt(throughExec(commands.join(' && '), executor.exec, executor).text)}`
 }

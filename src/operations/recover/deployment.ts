@@ -9,6 +9,7 @@ import { holdsOnAll, inTurn, onEach, sitesName } from '../../change/install/site
 import { STAGE } from '../../change/install/stage.ts'
 import type { Target } from '../../config/inventory/target.ts'
 import { throughExec } from '../../net/remote/command.ts'
+import { withPrompt } from '../../net/remote/sudo/typed.ts'
 import { type Change, LOSES_NOTHING } from '../../support/change.ts'
 import type { InstallPaths } from '../config/generate/service.ts'
 import { type InstallOptions, serverWork, siteOf } from '../install/hosts.ts'
@@ -93,9 +94,9 @@ function undoCommands(sites: readonly (ServiceSite & { readonly script: string }
   const stops: string[] = []
   const restores: string[] = []
   for (const { executor, service, script } of sites) {
-    const onHost = (command: string): string => throughExec(command, executor.exec, executor).text
+    const onHost = (command: string): string => withPrompt(throughExec(command, executor.exec, executor).text)
     const isNotInstalled = `test ! -e ${script}`
-    if (service) stops.push(`{ ${service.stop.text} || ${onHost(isNotInstalled)}; }`)
+    if (service) stops.push(`{ ${withPrompt(service.stop.text)} || ${onHost(isNotInstalled)}; }`)
     restores.push(onHost(`${isNotInstalled} || sh ${script} --undo`))
   }
   return [...stops, ...restores]

@@ -9,6 +9,11 @@ import { printedProblems } from '../../helpers/cli/printed.ts'
 
 const SSH = '--connect ssh://zk1 --sudo'
 
+test('a printed command keeps the password file for sudo', () => {
+  const run = { ...RUNS.address, argv: ['--sudo-password-file', 'sudo.pw'] }
+  expect(completeText('zkops roll resume', run)).toBe(`zkops roll resume ${SSH} --sudo-password-file sudo.pw`)
+})
+
 test.each([
   ['inventory', 'Run: zkops roll resume', 'Run: zkops roll resume --ensemble prod'],
   ['address', 'Run "zkops health certs", then retry.', `Run "zkops health certs ${SSH}", then retry.`],

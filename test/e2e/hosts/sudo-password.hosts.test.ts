@@ -3,13 +3,15 @@ import { PassThrough } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { quoted } from '../../../src/support/shell-words.ts'
+import { deployDocker } from '../../helpers/hosts/docker.ts'
 import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { PACKAGE } from '../../helpers/hosts/network.ts'
 import { SUDO_MOUNTS, SUDO_PASSWORD, setSudo, takeFailures } from '../../helpers/hosts/sudo.ts'
 import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 
-const LIMIT = { timeout: 600_000 }
+const LIMIT = { timeout: 400_000 }
+const TYPING_MS = 500
 const ADDRESS = '-c ssh://zk1 --sudo'
 const PROMPT = /Password for sudo on [\w ]+: /g
 
@@ -32,7 +34,7 @@ async function succeeds(args: string, host = site.operator): Promise<string> {
 }
 
 /** Types `keys` at the first prompt. Without them, no prompt is expected. */
-async function atTerminal(args: string, keys?: string, delayMs = 100) {
+async function atTerminal(args: string, keys?: string, delayMs = TYPING_MS) {
   const input = new PassThrough()
   const line = `NO_COLOR=1 COLUMNS=400 script -qec ${quoted(`zkops ${args}`)} /dev/null`
   const running = site.operator.spawn(line, { user: 'admin', input })
@@ -76,7 +78,7 @@ describeInFull('three members, of which server 2 needs no password', () => {
 
   beforeAll(async () => {
     const inventory = { restart: undefined, stop: undefined, start: undefined }
-    site = await deployEnsemble({ mounts: SUDO_MOUNTS, inventory })
+    site = await deployEnsemble({ mounts: SUDO_MOUNTS, memberZkops: PACKAGE, inventory })
     await setRules()
     await site.operator.must('umask 077; printf "%s\\n" "$P" >sudo.pw', { user: 'admin', env: { P: SUDO_PASSWORD } })
   }, LIMIT.timeout)
@@ -92,6 +94,32 @@ describeInFull('three members, of which server 2 needs no password', () => {
     expect(await atTerminal(`health check --quiet ${ADDRESS}`)).toMatchObject({ exitCode: 4, prompts: 0 })
     expect(await atTerminal('data compare', '\x03')).toMatchObject({ exitCode: 130, prompts: 1 })
     expect(await total()).toBe(0)
+  })
+
+  test('the full screen gives way to the prompt', LIMIT, async () => {
+    await site.writeInventory({ via: 'exec' })
+    const input = new PassThrough()
+    const line = "TERM=xterm script -qec 'stty rows 30 columns 120; zkops top' /dev/null"
+    const running = site.operator.spawn(line, { user: 'admin', input })
+    await running.printed(/Password for sudo/)
+    await sleep(TYPING_MS)
+    input.write(`${SUDO_PASSWORD}\r`)
+    await running.printed(/follow.*follow/s)
+    input.write('q')
+    expect((await running.result).exitCode).toBe(0)
+    await site.writeInventory()
+  })
+
+  test('the printed step installs jobs', LIMIT, async () => {
+    const output = await succeeds(`config generate --with cron --jobs health --output jobs ${ADDRESS} --execute`)
+    const step = /tar -cC jobs\/1 .*/.exec(output)![0]
+    const input = new PassThrough()
+    const running = site.operator.spawn(`script -qec ${quoted(step)} /dev/null`, { user: 'admin', input })
+    await running.printed(/[Pp]assword/)
+    await sleep(TYPING_MS)
+    input.write(`${SUDO_PASSWORD}\r`)
+    expect((await running.result).exitCode, running.output()).toBe(0)
+    await site.host(1).must('rm /etc/cron.d/zkops-*')
   })
 
   test('a wrong password is tried once, by all parallel calls together', LIMIT, async () => {
@@ -116,7 +144,6 @@ describeInFull('three members, of which server 2 needs no password', () => {
     expect((await zkops('roll restart --member 1 --dry-run')).output).not.toContain('let exec')
     const repair = await zkops('data repair --member 1 --sudo-password-file sudo.pw --execute', 'not this one')
     expect(repair.exitCode, repair.output).toBe(0)
-    expect(repair.output).toMatch(/zkops data undo .*--sudo-password-file sudo.pw/)
     expect([await site.mode(1), await total()]).toEqual(['follower', 0])
 
     const search = 'grep -rlas zebra /home /tmp /run /var/log /var/lib/zookeeper* /etc/zookeeper || true'
@@ -151,5 +178,16 @@ describeInFull('three members, of which server 2 needs no password', () => {
     const before = await site.starts(3)
     await succeeds(`${await next(await next(`restart 3 ${ADDRESS}`))} --execute --settle 0s`)
     expect([await site.starts(3), await total()]).toEqual([before + 1, 0])
+  })
+})
+
+describeInFull('a container behind ssh and sudo', () => {
+  test('is found, read and restarted', LIMIT, async () => {
+    await using docker = await deployDocker({ members: 1 })
+    site = docker
+    await setSudo(site.host(1))
+    expect(await succeeds(`ensemble logs ${ADDRESS}`)).toMatch(/INFO|WARN/)
+    await succeeds(`roll restart ${ADDRESS} --execute --settle 0s --accept downtime`)
+    expect(await failures()).toEqual([0])
   })
 })

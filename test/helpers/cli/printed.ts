@@ -60,9 +60,11 @@ function stringsOf(output: string): string[] {
 
 function commandProblems(text: string, run: Parsed): string[] {
   return printedCommands(text).flatMap((command) => {
+    const dropsSudo = text.includes(`only systemctl, run: zkops ${command.line}`)
+    const kept = dropsSudo ? { ...run, flags: new Map([...run.flags].filter(([name]) => name !== 'sudo')) } : run
     const placeErrors = command.hasPlace
       ? otherHostErrors(command)
-      : [...repositoryErrors(command, run), ...targetErrors(command, run)]
+      : [...repositoryErrors(command, run), ...targetErrors(command, kept)]
     const lostPort = command.isExample ? [] : portErrors(command, run)
     return [...command.errors, ...lostPort, ...placeErrors].map((error) => `"zkops ${command.line}", which ${error}`)
   })

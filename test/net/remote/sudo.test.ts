@@ -1,5 +1,14 @@
 /* sudo and ssh are mocks here. test/e2e/hosts/sudo-password.hosts.test.ts has the real ones. */
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -11,7 +20,8 @@ import { splitWords, throughExec } from '../../../src/net/remote/command.ts'
 import { runCommand } from '../../../src/net/remote/run.ts'
 import { runScript } from '../../../src/net/remote/script.ts'
 import { findSudo } from '../../../src/net/remote/sudo/call.ts'
-import { mayLackPassword } from '../../../src/net/remote/sudo/refusal.ts'
+import { mayLackPassword, shortDenial } from '../../../src/net/remote/sudo/refusal.ts'
+import { withPrompt } from '../../../src/net/remote/sudo/typed.ts'
 import { shutDown } from '../../../src/support/shutdown.ts'
 import { setSudoPasswordSource } from '../../../src/support/sudo-password.ts'
 import { ROOT } from '../../helpers/cli/run.ts'
@@ -58,6 +68,11 @@ test.each([
   [3, 'sudo: a password is required\n', false],
 ])('exit code %i with %j is a refusal: %s', (exitCode, errors, expected) => {
   expect(mayLackPassword(exitCode, errors)).toBe(expected)
+})
+
+test('a denial does not repeat the script', () => {
+  const denial = "Sorry, user me is not allowed to execute '/usr/bin/sh -c a='b'\nc' as root on zk1.\n"
+  expect(shortDenial(denial)).toBe("Sorry, user me is not allowed to execute '/usr/bin/sh' as root on zk1.")
 })
 
 test('the variable gives one line, and is not inherited', async () => {
@@ -141,6 +156,29 @@ describe.each(['sudo', 'sudo-rs'])('with a mock of %s', (kind) => {
     const before = failures()
     expect((await echo('zk1')).failure!.message).toContain('no longer accepts the password')
     expect(failures()).toBe(before)
+  })
+
+  test('a rejected file is not tried by later commands, until it changes', { tags: ['slow'] }, async () => {
+    vi.stubEnv('XDG_STATE_HOME', root)
+    const file = join(root, 'sudo.pw')
+    writeFileSync(file, 'wrong\n', { mode: 0o600 })
+    const runWithFile = async (): Promise<string | undefined> => {
+      setSudoPasswordSource(await chooseSudoSource({ file, variable: PASSWORD }))
+      return (await echo('zk1')).failure?.message
+    }
+    expect(await runWithFile()).toContain('until you edit or touch that file')
+    expect(await runWithFile()).toContain('earlier')
+    expect(failures()).toBe(1)
+    writeFileSync(join(root, 'zk1', 'password'), 'wrong')
+    utimesSync(file, 1, 1)
+    expect(await runWithFile()).toBeUndefined()
+  })
+
+  test('a command for the user to type can prompt on a host that has asked', async () => {
+    give(PASSWORD)
+    await echo('zk1')
+    const typed = (host: string): string => withPrompt(throughExec('id', EXEC, member(host)).text)
+    expect([typed('zk1'), typed('open')]).toEqual(["ssh -t zk1 'sudo sh -c id'", 'ssh open sudo -n sh -c id'])
   })
 
   test('nothing is tried without a password, or without input', async () => {

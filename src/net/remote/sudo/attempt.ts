@@ -1,10 +1,9 @@
 /* One start of a command that calls sudo. Commands, scripts and relays all use it. logins.ts has the rules. */
-import { sudoPasswordSource } from '../../../support/sudo-password.ts'
 import type { Invocation } from '../command.ts'
 import { findSudo, type SudoCall } from './call.ts'
-import { type Access, accessOf, type Outcome, revoke, unlock } from './logins.ts'
+import { type Access, currentLogins, type Outcome } from './logins.ts'
 import { ASKING_OPTIONS, promptReader } from './prompt.ts'
-import { mayLackPassword, NEEDS_PASSWORD } from './refusal.ts'
+import { mayLackPassword, NEEDS_PASSWORD, shortDenial } from './refusal.ts'
 
 /** The standard input of the command. */
 interface Input {
@@ -14,6 +13,7 @@ interface Input {
 
 export class SudoAttempt {
   readonly invocation: Invocation
+  readonly #logins = currentLogins()
   readonly #sudo: SudoCall
   readonly #access: Access | undefined
   #hasAnswered = false
@@ -27,8 +27,8 @@ export class SudoAttempt {
 
   private constructor(command: Invocation, sudo: SudoCall) {
     this.#sudo = sudo
-    this.#access = accessOf(sudo)
-    if (sudoPasswordSource() === undefined || this.#access?.kind === 'as-written') this.invocation = command
+    this.#access = this.#logins?.accessOf(sudo)
+    if (this.#logins === undefined || this.#access?.kind === 'as-written') this.invocation = command
     else this.invocation = this.mayAsk ? sudo.withOptions(...ASKING_OPTIONS) : sudo.withOptions('-n')
   }
 
@@ -40,9 +40,9 @@ export class SudoAttempt {
   /** Returns a reader for one output stream, up to the start of the command. It answers the first prompt. */
   answering(input: Input): (piece: Buffer | string) => void {
     return promptReader(() => {
-      if (this.#hasAnswered) revoke(this.#sudo)
+      if (this.#hasAnswered) this.#logins?.revoke(this.#sudo)
       // Another command may have revoked the password meanwhile.
-      const access = accessOf(this.#sudo)
+      const access = this.#logins?.accessOf(this.#sudo)
       this.#hasAnswered = true
       this.#isRejected = access?.kind !== 'password'
       if (access?.kind === 'password') input.write(`${access.password}\n`)
@@ -53,8 +53,8 @@ export class SudoAttempt {
   /** Call this if the command has ended without a sign of its start. Throws `interrupted`. */
   async afterExit(exitCode: number | null, errors: string): Promise<Outcome> {
     const isRefused = this.#access === undefined ? mayLackPassword(exitCode, errors) : this.#isRejected
-    if (!isRefused) return { retries: false }
-    if (sudoPasswordSource() !== undefined) return unlock(this.#sudo)
+    if (!isRefused) return { retries: false, problem: shortDenial(errors) }
+    if (this.#logins !== undefined) return this.#logins.unlock(this.#sudo)
     if (!NEEDS_PASSWORD.test(errors)) return { retries: false }
     return { retries: false, problem: `${errors.trim()}. Pass --sudo-password-file, or set ZKOPS_SUDO_PASSWORD` }
   }

@@ -23,6 +23,7 @@ interface Place {
 
 export interface SudoCall {
   readonly host: string
+  readonly isRemote: boolean
   /** Equal for the calls that need the same password: one login on one host, and one target user. */
   readonly login: string
   /** The program, and the options that select the target user. */
@@ -59,6 +60,7 @@ export function findSudo({ program, args }: Invocation): SudoCall | undefined {
   }
   return {
     host: place.host,
+    isRemote: place.way.length > 0,
     login: call(...place.way, ...sudo),
     sudo,
     withOptions: (...options) => replacedBy(...sudo, ...options, ...parts.switches, ...parts.command),

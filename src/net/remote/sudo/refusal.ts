@@ -12,6 +12,15 @@ export const NOT_ALLOWED =
 /** The problems that logins.ts reports. */
 export const PASSWORD_FAILED = /\bsudo on \S+ .*\bpassword\b/
 
+/** sudo repeats the command that it does not allow, which is a whole script. */
+const DENIED_SCRIPT = /^(Sorry, user \S+ is not allowed to execute '\S+) .*\n.*(' as \S+ on \S+)\s*$/ms
+
+/** The refusal with only the program. Undefined for other output. */
+export function shortDenial(errors: string): string | undefined {
+  const [, start, end] = DENIED_SCRIPT.exec(errors) ?? []
+  return start === undefined ? undefined : `${start}${end}`
+}
+
 /** Whether sudo has ended without running its command, so that a password may help. */
 export function mayLackPassword(exitCode: number | null, errors: string): boolean {
   const lastLine = errors.trim().split('\n').at(-1)!

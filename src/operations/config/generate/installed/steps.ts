@@ -2,6 +2,7 @@
 
 import { join, posix } from 'node:path'
 import { throughExec } from '../../../../net/remote/command.ts'
+import { asLoginOf, withPrompt } from '../../../../net/remote/sudo/typed.ts'
 import { call, quoted } from '../../../../support/shell-words.ts'
 import { scriptCommand } from '../../install-command.ts'
 import { type BackupTarget, repositoryOf } from '../extras/backup-jobs.ts'
@@ -13,6 +14,8 @@ import { nagiosSteps } from '../extras/monitoring.ts'
 import { keptSnapshots } from '../extras/schedules.ts'
 import type { NewFile } from '../files.ts'
 import { type MemberHostFacts, namesOf, type UnreadMember } from './members.ts'
+
+const UPLOADS = 'zkops-jobs'
 
 export type JobHost = MemberHostFacts & GeneratedMember
 
@@ -56,7 +59,7 @@ function repositoryStep(host: JobHost, backup: BackupTarget): string {
     commands.unshift(`${sudoFor(host)}install -d -m 700 -o ${host.user} ${directory}`)
   }
   const lead = `Take a first backup on ${host.server.host}, as the user ${host.user} (add --recipient to encrypt a new repository)`
-  return `${lead}: ${onHost(host, commands.join(' && '))}`
+  return `${lead}: ${withPrompt(onHost(host, commands.join(' && ')))}`
 }
 
 function hostSteps(host: JobHost, allJobs: readonly NewFile[], output: string): readonly string[] {
@@ -92,8 +95,12 @@ function schedulerSteps(
 function installCommand(host: JobHost, jobs: readonly string[], output: string): string {
   const directory = join(output, String(host.server.id))
   if (host.server.exec === null) return call('sudo', 'sh', '--', join(directory, SCRIPT), ...jobs)
-  const install = `cd $(mktemp -d) && tar -xo && ${sudoFor(host)}sh ${call(SCRIPT, ...jobs)}`
-  return `tar -cC ${quoted(directory)} . | ${onHost(host, install)}`
+  const pack = `tar -cC ${quoted(directory)} .`
+  const install = `${sudoFor(host)}sh ${call(SCRIPT, ...jobs)}`
+  // A terminal for the prompt of sudo carries no files, so they go to the login's home directory first.
+  const upload = asLoginOf(onHost(host, 'true'), `mkdir -p ${UPLOADS} && tar -xoC ${UPLOADS}`)
+  if (upload === undefined) return `${pack} | ${onHost(host, `cd $(mktemp -d) && tar -xo && ${install}`)}`
+  return `${pack} | ${upload} && ${withPrompt(onHost(host, `cd ${UPLOADS} && ${install}`))}`
 }
 
 function unsharedSteps(otherHosts: readonly JobHost[], { repo }: BackupTarget): readonly string[] {
