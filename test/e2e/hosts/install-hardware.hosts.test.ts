@@ -37,6 +37,7 @@ describeInFull('--install', () => {
     await setMemory(host, 2048)
     const install = 'zkops config generate --profile medium --inventory zkops.yaml --install --log-device ssd'
     expect(await type(`${install} --dry-run`, 5)).toMatch(/too little memory.*4096 MiB.*2048 MiB/s)
+    expect(await type(`${install} --detect --dry-run`)).toMatch(/^ +1 +zk1 +2\.0 GiB/m)
 
     const fitting = `${install} --heap 200m --jvm-flag=-Dsite=yes`
     expect(await type(`${fitting} --log-dir /ssd/zookeeper --dry-run`)).toContain('the root file system')
