@@ -16,6 +16,7 @@ export async function* nextStart(): AsyncGenerator<Row> {
     return yield { job: 'next-start', value: 'not measured: it needs root', target: '', ok: null }
   await using site = await deploySite('forking', 'three members')
   yield await scheduledCheck(site)
+  yield await idleRoll(site)
 
   const unchanged = await secondsWithTrials(site, [])
   const one = (await secondsWithTrials(site, [1])) - unchanged
@@ -26,8 +27,8 @@ export async function* nextStart(): AsyncGenerator<Row> {
 }
 
 /** The shell of the host times the check, so entering the host does not count. */
-async function secondsOf(host: Host, args: string): Promise<number> {
-  const SCRIPT = `TIMEFORMAT=%R; time { zkops health ${args} >/dev/null 2>&1; [ $? -le 1 ]; }`
+async function secondsOf(host: Host, args: string, command = 'health'): Promise<number> {
+  const SCRIPT = `TIMEFORMAT=%R; time { zkops ${command} ${args} >/dev/null 2>&1; [ $? -le 1 ]; }`
   return Number(await host.must('bash -c "$SCRIPT" 2>&1', { user: 'admin', env: { SCRIPT } }))
 }
 
@@ -45,6 +46,15 @@ async function scheduledCheck(site: Site): Promise<Row> {
   const times = `${ofPairs(([own]) => own).toFixed(2)} s, ${ofPairs(([, peer]) => peer).toFixed(2)} s`
   const ratio = ofPairs(([own, peer]) => own / peer)
   return atMost(`${SCHEDULED} (${times})`, ratio, 1.15, 'x')
+}
+
+async function idleRoll(site: Site): Promise<Row> {
+  const ratios: number[] = []
+  for (let round = 0; round < ROUNDS; round++) {
+    const roll = await secondsOf(site.operator, targetOf(site), 'roll restart --if-pending --execute')
+    ratios.push(roll / (await secondsOf(site.operator, targetOf(site))))
+  }
+  return atMost('roll restart --if-pending with nothing pending : health check', median(ratios), 1.5, 'x')
 }
 
 /** The time of a check in which exactly these members are tried. They must include those of every earlier call. */
