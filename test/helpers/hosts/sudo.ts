@@ -28,6 +28,7 @@ printf '%s\\n' "Defaults secure_path=\\"$PATH\\"" 'root ALL=(ALL:ALL) ALL' "admi
 /** `rule` is the end of admin's line in sudoers. */
 export async function setSudo(host: Host, rule = 'ALL', password = SUDO_PASSWORD): Promise<void> {
   await host.must(SCRIPT, { env: { PASSWORD: password, RULE: rule } })
+  if (SUDO_RS !== undefined) await host.must('sudo --version 2>&1 | grep sudo-rs')
 }
 
 /** The failed authentications since the last call. Three of them would lock the account. */
