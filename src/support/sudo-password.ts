@@ -21,5 +21,5 @@ export function setSudoPasswordSource(next: SudoPasswordSource | undefined): voi
   source = next
 }
 
-/** Undefined if no password was given, and nobody can be asked. */
+/** Undefined if no password was given, and the command cannot prompt. */
 export const sudoPasswordSource = (): SudoPasswordSource | undefined => source

@@ -22,6 +22,7 @@ export const ZNODE_WARNINGS: AcceptedWarnings = {
     'Whitespace is valid in a password, so zkops cannot know that it is a mistake.',
   'ensemble/inventory/password.ts#passwordFindings':
     'The user has created that file, and reading it exposes nothing more.',
+  'target/sudo-password-file.ts#fileSource': 'The user has created that file, and reading it exposes nothing more.',
   'ensemble/routes.ts#routeOver': 'The relay reaches the same member, only more slowly.',
   'ensemble/session.ts#withLiveSession':
     'Only a read continues, and it exits with 3 if it misses a znode. A change is refused.',
