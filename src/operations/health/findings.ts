@@ -32,7 +32,7 @@ export const HEALTH_FINDINGS: FindingCatalogue = {
     summary: 'The maintenance windows or the restarts of a roll could not be read, so they excuse no fault.',
     cause: 'The check cannot open a session, an ACL hides the znodes in /zkops, or a window file is unreadable.',
     evidence: 'The reason.',
-    remedy: 'Give the check the TLS settings and the login that a session needs, or remove the named file.',
+    remedy: 'Give the check the TLS settings and the login that a session needs, and access to a named file.',
     source: '/zkops/lock and /zkops/planned-work; see zkops help maintenance',
   },
   'health.state-unwritten': {

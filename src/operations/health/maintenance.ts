@@ -116,7 +116,7 @@ async function endWindowFiles(target: Target): Promise<MaintenanceWindow | null>
     if (window === undefined || !isActive(window, now)) continue
     const bytes = Buffer.from(`${JSON.stringify({ ...window, until: now.toISOString() })}\n`)
     await putOwnFile(file, bytes, 0o644).catch((cause) => {
-      const hint = 'Run the command as root, or remove that file.'
+      const hint = 'Run the command as root, or as the user who started that window.'
       throw new ZkopsError('stopped.output', `cannot end the maintenance window in ${file}`, { file, cause, hint })
     })
     endedWindows.push(plainWindow(window))
