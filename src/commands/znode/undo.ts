@@ -13,8 +13,8 @@ import { changeListText } from '../../render/znode/change.ts'
 export default class ZnodeUndo extends ZnodeChangeCommand {
   static override summary = 'Undo a change to znodes that was made with zkops.'
   static override description = [
-    'Revert a create, set, setacl, rm, import or restore, even an interrupted one. The default is the latest such change that this user made to the ensemble from this machine. To revert an undo, pass its id. For other ways to restore data, see "Which command?" in "zkops help restore".',
-    'Znodes that other clients have changed since are reported as conflicts and left as they are. Everything else is reverted, and the exit code is 1, or 5 if only conflicts remain. Ephemeral znodes are not recreated.',
+    'Revert a create, set, setacl, rm, import or restore, even an interrupted one. The default is your latest such change to the ensemble from this machine. To revert an undo, pass its id. For other ways to restore: "zkops help restore".',
+    'Znodes that others have changed since are conflicts, and are kept. The exit code is then 1, or 5 if only conflicts remain. Ephemerals are not recreated.',
   ].join('\n\n')
   static override examples = [
     example('Preview the undo of the latest change.', '--dry-run'),
