@@ -19,7 +19,7 @@ export const SHARED_GROUPS = ['Member', 'Connection', 'AdminServer', 'Global'] a
 /** Smaller flag groups get no heading of their own. */
 const MIN_GROUP_SIZE = 5
 /** Listed last. */
-const RARE_FLAGS = ['time-zone', 'jute-maxbuffer']
+const RARE_FLAGS = ['time-zone', 'jute-maxbuffer', 'sudo-password-file']
 
 /** Whether `zkops help flags` describes the flag. A flag with a different help text is listed on its command's page. */
 export function isShared({ name, summary, helpGroup }: FlagDescription): boolean {
@@ -32,7 +32,8 @@ export function isShared({ name, summary, helpGroup }: FlagDescription): boolean
 /** The shared flags of one group that a command takes. */
 export function sharedFlagNames(commandFlags: Readonly<Record<string, Flag>>, group: string): string[] {
   const allNames = new Set(['json', ...SHARED_FLAGS.map(([name]) => name)])
-  return [...allNames].filter((name) => {
+  const rareLast = [...allNames].sort((a, b) => Number(RARE_FLAGS.includes(a)) - Number(RARE_FLAGS.includes(b)))
+  return rareLast.filter((name) => {
     const flag = commandFlags[name]
     return flag?.helpGroup === group.toUpperCase() && isShared(flag)
   })
