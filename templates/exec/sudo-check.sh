@@ -1,3 +1,4 @@
+#!/bin/sh
 # Lets sudo ask for a password, without running a command. The arguments are the number of prompts that zkops answers,
 # the prompt as an option and as it is printed, and then sudo with its target user. Prints the output of sudo and its status.
 #

@@ -12,6 +12,7 @@ test.each([
   const state = stateBefore({ before: { leader: 1 } })
   const view = healthView(now, EXPECTED, { ...state, members: { 1: state.members[1], 3: state.members[3] } })
   const ago = (ms) => new Date(now.at.getTime() - ms).toISOString()
-  const findings = judge(view, RULES, limits, null, [{ from: ago(50_000), until: ago(10_000), why: 'add', by: 'ops' }])
+  const windows = [{ from: ago(50_000), until: ago(10_000), why: 'add', by: 'ops' }]
+  const findings = judge(view, RULES, limits, { windows, restarts: [] })
   expect(findings.find(({ code }) => code === 'health.leader-changed')).toMatchObject({ severity })
 })
