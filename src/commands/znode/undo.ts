@@ -13,7 +13,7 @@ import { changeListText } from '../../render/znode/change.ts'
 export default class ZnodeUndo extends ZnodeChangeCommand {
   static override summary = 'Undo a change to znodes that was made with zkops.'
   static override description = [
-    'Revert a create, set, setacl, rm, import or restore, even an interrupted one. The default is your latest such change to the ensemble from this machine. To revert an undo, pass its id. For other ways to restore: "zkops help restore".',
+    'Revert a create, set, setacl, rm, import or restore, even an interrupted one. The default is your latest such change from this machine. To revert an undo, pass its id. See also "Which command?" in "zkops help restore".',
     'Znodes that others have changed since are conflicts, and are kept. The exit code is then 1, or 5 if only conflicts remain. Ephemerals are not recreated.',
   ].join('\n\n')
   static override examples = [

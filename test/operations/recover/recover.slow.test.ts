@@ -118,7 +118,7 @@ describe.each(FULL ? RELEASES : (['3.4.14', '3.9.7'] as const))('survivors of %s
   test('one of three: recovers its data and reports the remaining loss as unknown', async () => {
     stage(release)
     const { change, next } = await recover([2], line)
-    await expectValid('recover-plan', { ...change, next })
+    await expectValid('recover-plan', { ...change, changed: true, next })
     expect(change.refused).toBeNull()
     const { plan } = change
     const zxid = plan.base.zxid as bigint
