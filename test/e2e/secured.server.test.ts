@@ -134,7 +134,7 @@ test.each(DIGEST_SETUPS.slice(0, FULL ? undefined : 1))('DIGEST-MD5 on %s', asyn
   failed(unprivileged, 5, /no write access to \/zookeeper\/config\. Log in as the SASL user/)
 })
 
-test('mutual TLS without a plaintext port, with the stores of keytool', async () => {
+test.runIf(FULL)('mutual TLS without a plaintext port, with the stores of keytool', async () => {
   const files = scratch()
   const certificates = await createCertificates(files.path)
   const run = (command: string): Buffer => {

@@ -1,13 +1,12 @@
 import { expect, test } from 'vitest'
-import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { BY_INVENTORY, type Route } from '../helpers/hosts/route.ts'
-import { describeOnHosts } from '../helpers/hosts/suite.ts'
+import { describeInFull } from '../helpers/hosts/suite.ts'
 import { type OperatorOptions, runOperator } from './operator.ts'
 import { CONFIG, type FaultName } from './operator-faults.ts'
 import { type OperatorPlan, operatorPlanOf, PLAIN_HOSTS, type PlacedFault } from './operator-plan.ts'
 
 function planOf(name: FaultName, on: PlacedFault['on'], layout: Partial<OperatorPlan> = {}): OperatorPlan {
-  return { ...PLAIN_HOSTS, snapCount: 200, withoutAdminServer: !FULL, ...layout, seed: 0, faults: [{ name, on }] }
+  return { ...PLAIN_HOSTS, snapCount: 200, ...layout, seed: 0, faults: [{ name, on }] }
 }
 
 const BY_ADDRESS: Route = { via: 'address', entry: 1, hasNeighbours: false }
@@ -109,20 +108,20 @@ const HARMFUL: readonly (readonly [string, OperatorPlan, NonNullable<OperatorOpt
   ],
 ]
 
-describeOnHosts('an operator who does as told', () => {
-  test.each(FULL ? PLANS : PLANS.slice(0, 1))('recovers from %s', async (_, plan) => {
+describeInFull('an operator who does as told', () => {
+  test.each(PLANS)('recovers from %s', async (_, plan) => {
     const { outcome, detail, steps, transcript } = await runOperator(plan)
     expect([outcome, detail], transcript).toEqual(['recovered', ''])
     expect(steps[0]).toMatch(/^zkops data repair /)
   })
 
-  test.runIf(FULL).each(WITH_OTHER_WORK)('recovers from %s', async (_, plan) => {
+  test.each(WITH_OTHER_WORK)('recovers from %s', async (_, plan) => {
     const { outcome, detail, transcript } = await runOperator(plan)
     expect([outcome, detail], transcript).toEqual(['recovered', ''])
   })
 
   // These test the oracle, not zkops.
-  test.runIf(FULL).each(HARMFUL)('is harmed by the advice to %s', async (_, plan, planted) => {
+  test.each(HARMFUL)('is harmed by the advice to %s', async (_, plan, planted) => {
     const { outcome, transcript } = await runOperator(plan, { planted })
     expect(outcome, transcript).toBe('harm')
   })

@@ -186,7 +186,7 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     expect(await java.dump(root)).toEqual(before)
   })
 
-  test('a stopped setacl that locks out the caller resumes and reaches every znode', async () => {
+  test.runIf(FULL)('a stopped setacl that locks out the caller resumes and reaches every znode', async () => {
     await createWide(java, root, 3)
     const args = ['setacl', root, 'ip:10.1.2.3:r', '--recursive', '--accept', 'lockout', '--rate', '10']
     // The first write is the request that validates the ACL.

@@ -89,28 +89,31 @@ describe.each(RELEASES)('three %s members', { timeout: TIMEOUT_MS }, (zookeeper)
     expect(await deployment.mode(id)).toBe('follower')
   })
 
-  test('after a total outage, no quorum forms without the latest data, and a member needs the flags of its peers', async () => {
-    const known = writer.acknowledged.length
-    await vi.waitUntil(() => writer.acknowledged.length > known + 3, 60_000)
-    await deployment.kill(1, 2, 3)
-    const setFlag = (id) => `echo SERVER_JVMFLAGS=-Djute.maxbuffer=4194304 >${id}/java.env`
-    for (const id of [1, 2]) await sh(`: >$(ls -t ${id}/data/version-2/log.* | head -n 1)`)
-    await sh(`${setFlag(1)}; ${setFlag(3)}`)
-    // Only newer releases start with an empty log.
-    await sh('rm $(find 1/data/version-2 -name "log.*" -empty)')
-    await deployment.start(1)
-    expect(await sh('zkops data repair --member 2 --execute', 5)).toMatch(/run: zkops data repair .*--member 3$/m)
-    expect(await sh('zkops data repair --member 2 --accept older-data --dry-run')).toMatch(
-      /loses: possibly .* server 3/,
-    )
-    await deployment.kill(1)
-    const { plan, verified } = JSON.parse(await sh('zkops data repair --member 1 --execute --json 2>/dev/null'))
-    const starts = plan.steps.filter(({ action }) => action === 'start').map(({ target }) => target.slice(0, 8))
-    expect(starts).toEqual(['server 3', 'server 1'])
-    expect(verified).toContainEqual(expect.objectContaining({ check: 'the leader has the latest data', ok: true }))
-    expect(await sh('zkops data repair --member 2 --execute', 1)).toContain('without -Djute.maxbuffer=4194304')
-    if (FULL) await sh(`${setFlag(2)}; zkops roll restart --member 2 --execute`)
-  })
+  test.runIf(FULL)(
+    'after a total outage, no quorum forms without the latest data, and a member needs the flags of its peers',
+    async () => {
+      const known = writer.acknowledged.length
+      await vi.waitUntil(() => writer.acknowledged.length > known + 3, 60_000)
+      await deployment.kill(1, 2, 3)
+      const setFlag = (id) => `echo SERVER_JVMFLAGS=-Djute.maxbuffer=4194304 >${id}/java.env`
+      for (const id of [1, 2]) await sh(`: >$(ls -t ${id}/data/version-2/log.* | head -n 1)`)
+      await sh(`${setFlag(1)}; ${setFlag(3)}`)
+      // Only newer releases start with an empty log.
+      await sh('rm $(find 1/data/version-2 -name "log.*" -empty)')
+      await deployment.start(1)
+      expect(await sh('zkops data repair --member 2 --execute', 5)).toMatch(/run: zkops data repair .*--member 3$/m)
+      expect(await sh('zkops data repair --member 2 --accept older-data --dry-run')).toMatch(
+        /loses: possibly .* server 3/,
+      )
+      await deployment.kill(1)
+      const { plan, verified } = JSON.parse(await sh('zkops data repair --member 1 --execute --json 2>/dev/null'))
+      const starts = plan.steps.filter(({ action }) => action === 'start').map(({ target }) => target.slice(0, 8))
+      expect(starts).toEqual(['server 3', 'server 1'])
+      expect(verified).toContainEqual(expect.objectContaining({ check: 'the leader has the latest data', ok: true }))
+      expect(await sh('zkops data repair --member 2 --execute', 1)).toContain('without -Djute.maxbuffer=4194304')
+      await sh(`${setFlag(2)}; zkops roll restart --member 2 --execute`)
+    },
+  )
 
   test.runIf(FULL)('an exec or a stop command that leads to another member changes no file', async () => {
     const [id, other] = await withMode('follower')

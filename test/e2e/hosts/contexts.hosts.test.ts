@@ -11,7 +11,7 @@ import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.
 import { SIDECAR, startKubelet } from '../../helpers/hosts/kubelet.ts'
 import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
 import { serving } from '../../helpers/hosts/server.ts'
-import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { cachedProgram } from '../../helpers/programs/conda.ts'
 import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
@@ -100,7 +100,7 @@ async function installCharts(names: readonly string[], chart: object = BITNAMI_S
 
 const IN_B = '--connect kubectl://b/zk-0'
 
-describeOnHosts('two contexts', () => {
+describeInFull('two contexts', () => {
   test('a held restore stays with its ensemble, whenever the context is switched', OPTIONS, async () => {
     await using site = await installCharts(['a', 'b'])
     const { type } = site

@@ -1,11 +1,10 @@
 /* Containers of one name on two real engines. Inventories, journals and printed commands stay with their engine. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { containersServe, SMALL_JVM, shareConnections, startEngineHost } from '../../helpers/hosts/engine.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, startNetwork } from '../../helpers/hosts/network.ts'
-import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const TIMEOUT_MS = 600_000
 const OPTIONS = { timeout: TIMEOUT_MS }
@@ -24,7 +23,7 @@ async function startEngines(network: Network, engine: 'docker' | 'podman'): Prom
   return Promise.all([start('zk1'), start('zk2')])
 }
 
-describeOnHosts('two Docker engines', () => {
+describeInFull('two Docker engines', () => {
   const REMOTE = 'DOCKER_HOST=ssh://admin@zk2'
   let network: Network
   let hosts: readonly Host[]
@@ -49,13 +48,13 @@ describeOnHosts('two Docker engines', () => {
     expect(await engineOf('DOCKER_CONTEXT=far', '--inventory local.yaml')).toBe('zk1')
   })
 
-  test.runIf(FULL)('a printed undo keeps its engine', OPTIONS, async () => {
+  test('a printed undo keeps its engine', OPTIONS, async () => {
     const output = await type(`${REMOTE} zkops set /engine changed -c docker://zookeeper --execute`)
     await operatorShell(hosts[0]!).undo(output, '--execute')
     expect(await type('zkops get /engine -c zk2')).toContain('zk2')
   })
 
-  test.runIf(FULL)('--exec and a journal keep the engine', OPTIONS, async () => {
+  test('--exec and a journal keep the engine', OPTIONS, async () => {
     const startTimes = () =>
       Promise.all(hosts.map((host) => host.must('docker inspect -f {{.State.StartedAt}} zookeeper')))
     const [local, remote] = await startTimes()
@@ -69,7 +68,7 @@ describeOnHosts('two Docker engines', () => {
     expect(after[1]).not.toBe(remote)
   })
 
-  test.runIf(FULL)('an inventory of 0.7.0 still follows DOCKER_HOST, until init runs again', OPTIONS, async () => {
+  test('an inventory of 0.7.0 still follows DOCKER_HOST, until init runs again', OPTIONS, async () => {
     const server = '{id: 1, host: localhost, exec: docker --context default exec -i zookeeper sh -c}'
     await hosts[0]!.write('old.yaml', `ensembles: {main: {via: exec, servers: [${server}]}}\n`, 'admin')
     expect([await engineOf('', '--inventory old.yaml'), await engineOf(REMOTE, '--inventory old.yaml')]).toEqual([
@@ -81,12 +80,12 @@ describeOnHosts('two Docker engines', () => {
     expect(await engineOf('', '--inventory old.yaml')).toBe('zk2')
   })
 
-  test.runIf(FULL)('a container without Compose is not restarted for an upgrade', OPTIONS, async () => {
+  test('a container without Compose is not restarted for an upgrade', OPTIONS, async () => {
     const refusal = await type('zkops upgrade --to 3.9.7 -c docker://zookeeper --accept downtime --execute', 5)
     expect(refusal).toMatch(/Change the image.*--volumes-from.*--exec COMMAND/s)
   })
 
-  test.runIf(FULL)('an inventory keeps the certificates of a tcp engine', OPTIONS, async () => {
+  test('an inventory keeps the certificates of a tcp engine', OPTIONS, async () => {
     await type(`mkdir 'my certs' && cd 'my certs' && openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem \
       -subj /CN=zk2 -addext subjectAltName=DNS:zk2 && cp cert.pem ca.pem && scp *.pem zk2:`)
     const tls = '--tlsverify --tlscacert /home/admin/ca.pem --tlscert /home/admin/cert.pem --tlskey /home/admin/key.pem'

@@ -23,7 +23,7 @@ const GENERATE =
   'zkops config generate --profile small --inventory zkops.yaml --password-file super.password --jute-maxbuffer 4MiB --install --execute'
 
 describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on %s', (_, install) => {
-  test('creates, grows, repairs, restores and recovers an ensemble', { timeout: 1_800_000 }, async () => {
+  test('creates and grows an ensemble, and in the full tier repairs it', { timeout: 1_800_000 }, async () => {
     using tarball = FULL ? await installTarball() : undefined
     await using network = await startNetwork()
     const operator = await network.start('operator', { zkops: tarball?.directory })
@@ -33,7 +33,7 @@ describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on 
       await shareSshConnections({ operator, ids })
     }
     const { type, undo, servers } = operatorShell(operator)
-    await boot(1, 2, 3, 4, 5)
+    await boot(1, 2, 3, 4)
     await operator.write('zkops.yaml', INVENTORY, 'admin')
     await type(`(umask 077; echo secret >super.password); ${GENERATE}`)
     for (const id of [1, 2, 3]) {
@@ -51,6 +51,9 @@ describeOnHosts.each(Object.entries(LAYOUTS).slice(FULL ? 0 : 1))('--install on 
     }
     await type(`${GUIDE_INSTALL} --execute`)
     await expectMembers([1, 2, 3, 4])
+    if (!FULL) return
+
+    await boot(5)
     await type('ssh -O exit zk3')
     await network.destroy(zk[3])
     await until('a new leader serves', () => witness.writes(5000))

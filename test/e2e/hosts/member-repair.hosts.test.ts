@@ -4,13 +4,12 @@
  */
 import { expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { shareSshConnections } from '../../helpers/hosts/containers.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
 import { containerState, deployDocker } from '../../helpers/hosts/docker.ts'
 import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
-import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { startWitness, type Witness } from '../../helpers/hosts/witness.ts'
 
@@ -48,8 +47,8 @@ async function repair({ zkops, operator, host, mode, starts, ids }: HostEnsemble
   for (const id of ids) expect((await witness.read(id)).lost).toEqual([])
 }
 
-describeOnHosts('a member returns, and no acknowledged write is lost', () => {
-  test.runIf(FULL)('through ssh, on a nearly full volume', LIMIT, async () => {
+describeInFull('a member returns, and no acknowledged write is lost', () => {
+  test('through ssh, on a nearly full volume', LIMIT, async () => {
     const prepare = async (host: Host): Promise<void> => {
       await host.must(`cd ${DATA} && mount -t tmpfs -o size=200m volume ${DATA} && cp -a . ${DATA}`)
     }
@@ -68,7 +67,7 @@ describeOnHosts('a member returns, and no acknowledged write is lost', () => {
     }
   })
 
-  test.runIf(FULL)('on Docker, while the only server of a crash loop has its port open', LIMIT, async () => {
+  test('on Docker, while the only server of a crash loop has its port open', LIMIT, async () => {
     await using ensemble = await deployDocker({ members: 1, restarts: true })
     await shareSshConnections(ensemble)
     const host = ensemble.host(1)
@@ -85,19 +84,14 @@ describeOnHosts('a member returns, and no acknowledged write is lost', () => {
     expect(await operate('zkops znode get /app')).toContain('kept')
   })
 
-  test.each(FULL ? (['busybox', 'bash'] as const) : (['busybox'] as const))(
-    'on Docker, with %s',
-    LIMIT,
-    async (image) => {
-      await using ensemble = await deployDocker({ tools: image, restarts: true })
-      const witness = await startClient(ensemble)
-      const damages: readonly Damage[] = image === 'busybox' ? ['log', 'acceptedEpoch'] : ['acceptedEpoch', 'log']
-      await crash(ensemble, damages[0]!, 'docker ps -q -f status=restarting | grep .')
-      await repair(ensemble, witness)
-      if (!FULL) return
-      await ensemble.host(1).must('docker update --restart no zk')
-      await crash(ensemble, damages[1]!, 'docker ps -aq -f exited=1 | grep .')
-      await repair(ensemble, witness)
-    },
-  )
+  test.each(['busybox', 'bash'] as const)('on Docker, with %s', LIMIT, async (image) => {
+    await using ensemble = await deployDocker({ tools: image, restarts: true })
+    const witness = await startClient(ensemble)
+    const damages: readonly Damage[] = image === 'busybox' ? ['log', 'acceptedEpoch'] : ['acceptedEpoch', 'log']
+    await crash(ensemble, damages[0]!, 'docker ps -q -f status=restarting | grep .')
+    await repair(ensemble, witness)
+    await ensemble.host(1).must('docker update --restart no zk')
+    await crash(ensemble, damages[1]!, 'docker ps -aq -f exited=1 | grep .')
+    await repair(ensemble, witness)
+  })
 })

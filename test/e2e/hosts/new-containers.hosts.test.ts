@@ -1,7 +1,6 @@
 /* Edits that only a new container or pod applies. The printed command is run, and the result is read from the servers. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import {
   askContainer,
@@ -13,7 +12,7 @@ import {
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, startNetwork } from '../../helpers/hosts/network.ts'
 import { startPodCluster } from '../../helpers/hosts/pod-cluster.ts'
-import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const TIMEOUT_MS = 900_000
 const OPTIONS = { timeout: TIMEOUT_MS }
@@ -22,7 +21,7 @@ const TARGET = '-c docker://prod-zoo1-1'
 
 const printedRoll = (output: string): string => `${/run: (zkops roll .*)$/m.exec(output)![1]} --settle 0s --execute`
 
-describeOnHosts('a project of the real Compose, with two files and an env file', () => {
+describeInFull('a project of the real Compose, with two files and an env file', () => {
   let network: Network
   let host: Host
   const type = (line: string, exitCode?: number) => operatorShell(host).type(`cd /; ${line}`, exitCode)
@@ -38,7 +37,7 @@ describeOnHosts('a project of the real Compose, with two files and an env file',
 
   beforeAll(async () => {
     network = await startNetwork()
-    host = await startEngineHost(network, 'zk1', { releases: FULL ? ['3.8.6', '3.9.5'] : ['3.8.6'] })
+    host = await startEngineHost(network, 'zk1', { releases: ['3.8.6', '3.9.5'] })
     const limit = '{environment: {ZOO_MAX_CLIENT_CNXNS: $LIMIT, PRICE: $$5}}'
     await host.write('my app/base.yaml', composeFile(3, '3.8.6'), 'admin')
     await host.write('my app/site.yaml', `services: {zoo1: ${limit}, zoo2: ${limit}, zoo3: ${limit}}\n`, 'admin')
@@ -49,21 +48,21 @@ describeOnHosts('a project of the real Compose, with two files and an env file',
   afterAll(() => network?.[Symbol.asyncDispose]())
 
   test('the command that heap prints applies the edit, and so would a plain restart', OPTIONS, async () => {
-    const advice = await type(`zkops heap 96m ${TARGET} ${FULL ? '' : '--member 1'}`, 5)
+    const advice = await type(`zkops heap 96m ${TARGET}`, 5)
     await edit('base.yaml', 's/-Xmx80m/-Xmx96m/')
     expect(await type(`zkops roll restart ${TARGET} --member 1 --dry-run`)).toContain('--force-recreate')
 
     await type(printedRoll(advice))
-    expect(await heaps()).toEqual(FULL ? ['-Xmx96m', '-Xmx96m', '-Xmx96m'] : ['-Xmx96m', '-Xmx80m', '-Xmx80m'])
+    expect(await heaps()).toEqual(['-Xmx96m', '-Xmx96m', '-Xmx96m'])
   })
 
-  test.runIf(FULL)('a project without edits is restarted without a word about it', OPTIONS, async () => {
+  test('a project without edits is restarted without a word about it', OPTIONS, async () => {
     expect(await type(`zkops roll restart ${TARGET} --dry-run --verbose`)).not.toMatch(
       /warning|same-container|compose-not/,
     )
   })
 
-  test.runIf(FULL)('a setting from the env file reaches only the selected member', OPTIONS, async () => {
+  test('a setting from the env file reaches only the selected member', OPTIONS, async () => {
     await edit('site.env', 's/50/70/')
     const accepted = await type(`zkops roll restart ${TARGET} --member 1 --accept same-container --execute`)
     expect(accepted).toContain('does not apply the change of ZOO_MAX_CLIENT_CNXNS')
@@ -72,13 +71,13 @@ describeOnHosts('a project of the real Compose, with two files and an env file',
     expect((await answers('conf')).map((text) => /maxClientCnxns=(\d+)/.exec(text)![1])).toEqual(['50', '70', '50'])
   })
 
-  test.runIf(FULL)('a default that the shell has overridden refuses no restart', OPTIONS, async () => {
+  test('a default that the shell has overridden refuses no restart', OPTIONS, async () => {
     await edit('base.yaml', `s/-Xmx96m/-Xmx\${HEAP:-80m}/`)
     expect(await type(`zkops roll restart ${TARGET} --member 2 --dry-run`)).toContain('roll.same-container')
     await edit('base.yaml', 's/-Xmx..HEAP:-80m./-Xmx96m/')
   })
 
-  test.runIf(FULL)('an upgrade from another machine restarts nothing until the image changes', OPTIONS, async () => {
+  test('an upgrade from another machine restarts nothing until the image changes', OPTIONS, async () => {
     const operator = await startEngineHost(network, 'zk2', { releases: [] })
     await shareConnections(operator)
     const remote = operatorShell(operator).type

@@ -28,8 +28,9 @@ const CASES = [
 
 type Server = TestEnsemble['status']['servers'][number]
 
-// Outside the full tier, install.hosts.test.ts recovers a real ensemble.
-test.runIf(FULL).each(CASES)('recovers %j', { timeout: 400_000 }, async (one) => {
+const SAMPLE = [{ zookeeper: '3.9.7', members: 3, raised: true }]
+
+test.each(FULL ? CASES : SAMPLE)('recovers %j', { timeout: 400_000 }, async (one) => {
   const { zookeeper, members, raised } = one
   const folder = mkdtempSync(join(tmpdir(), 'zkops-recover-'))
   // With AdminServers, the new members start only if recover has given each its own port.
