@@ -15,12 +15,32 @@ trial() {
   ADDRESSES=$(ip -o address show | awk '$2 != "lo" { sub(/\/.*/, "", $4); print $4 }')
   HOSTS=$(for name in "$(uname -n)" "$@"; do timeout 5 getent ahosts "$name" | awk -v name="$name" '/STREAM/ { print $1, name }'; done)
   export UNIT ADDRESSES HOSTS
-  [[ ! $UNIT ]] || restrict_like "$UNIT"
+  [[ ! $UNIT ]] || { load_environment_of "$UNIT"; restrict_like "$UNIT"; }
   # The time limit also ends a trial whose caller has died.
   timeout -s KILL 40 nsenter -t "$holder" -m unshare -m -n -p -i -u -f --kill-child bash -c "$(declare -f); run_in_view"
 }
 
 conclude() { printf "%s\n" "$1" "|" "$2"; exit; }
+
+# systemd prepares a command with these options, but cannot enter its directory (status 200), so nothing is executed.
+can_prepare() {
+  systemd-run -q --collect --wait -p WorkingDirectory=/dev/null -p SuccessExitStatus=200 -p LogLevelMax=emerg "$@" true </dev/null
+}
+
+is_ascii() { (($(tr -d '\001-\177' <"$1" | wc -c) == 0)); }
+
+# systemd reads the environment files of the unit $1 outside the view, and rejects one that is not valid text.
+load_environment_of() {
+  local line file
+  while IFS= read -r line; do
+    file=${line% (ignore_errors=*}
+    if [[ ! -f $file ]] || is_ascii "$file" || can_prepare -p "EnvironmentFile=$file"; then continue; fi
+    # An older systemd may reject the other options.
+    can_prepare || return 0
+    [[ $line != *"=no)" ]] || conclude failed "error: systemd cannot load the environment file $file"
+    conclude unknown "systemd cannot load the environment file $file, and would ignore it"
+  done < <(systemctl show --value -p EnvironmentFiles -- "$1")
+}
 
 # Sets "holder" to a process that has the restrictions on paths of the unit $1. It gets nothing else from that unit.
 restrict_like() {

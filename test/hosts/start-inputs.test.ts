@@ -86,6 +86,7 @@ test.each([
   ],
   [['java.io.IOException: password=hunter2'], 'password=[redacted]', false],
   [['Caused by: javax.security.auth.login.LoginException: Network is unreachable'], 'LoginException', true],
+  [['Caused by: javax.security.auth.login.LoginException: no JAAS configuration section'], 'JAAS', false],
   [['curl: (6) Could not resolve host: vault', 'error: no secret'], 'Could not resolve host', true],
   [['Exception in thread "main" java.lang.OutOfMemoryError: Java heap space'], 'OutOfMemoryError', true],
 ])('a trial that has written %j', (lines, expected, isExplained) => {

@@ -30,11 +30,14 @@ export function errorIn(lines: readonly string[]): string | undefined {
 }
 
 const NEEDS_NETWORK =
-  /Krb|Kerberos|KDC|GSS|LoginException|[Uu]nreachable|UnknownHost|resolve host|Connect\w*(Exception| refused| to)|timed out|bus\b/
+  /Krb|Kerberos|KDC|GSS|[Uu]nreachable|UnknownHost|resolve host|Connect\w*(Exception| refused| to)|timed out|bus\b/
+/** A login may need a KDC, but not to find its section in the JAAS file. */
+const NEEDS_KDC = /LoginException(?!.*JAAS configuration)/
 const NEEDS_MEMORY = /OutOfMemory|[Tt]oo small|Incompatible \w+ and|reserve enough|allocate|No space left/
 const NEEDS_ROOT = /\b(su|sudo|runuser|setpriv|chown|start-stop-daemon)\b|Permission denied|not permitted|root/
 
 /** A trial has no network, little memory and no root. */
 export function isExplainedByIsolation(error: string, { beginsAsRoot }: Pick<StartCommand, 'beginsAsRoot'>): boolean {
-  return NEEDS_NETWORK.test(error) || NEEDS_MEMORY.test(error) || (beginsAsRoot === true && NEEDS_ROOT.test(error))
+  const needs = [NEEDS_NETWORK, NEEDS_KDC, NEEDS_MEMORY, ...(beginsAsRoot ? [NEEDS_ROOT] : [])]
+  return needs.some((need) => need.test(error))
 }

@@ -87,6 +87,11 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     change: `rm ${LAUNCHER_FILES.ansible}`,
     cause: /sysconfig\/zookeeper/,
   },
+  'an environment file with a value in Latin-1': {
+    layout: 'ansible',
+    change: String.raw`printf 'SITE=Z\374rich\n' >>${LAUNCHER_FILES.ansible}`,
+    cause: /cannot load the environment file \/etc\/sysconfig\/zookeeper/,
+  },
   'an own name that resolves to loopback': {
     shape: 'three members',
     change: "sed -i 's/^.* zk1$/127.0.1.1 zk1/' /etc/hosts",

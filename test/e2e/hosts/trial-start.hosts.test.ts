@@ -44,6 +44,12 @@ describeOnHosts('a forced trial of a healthy server', () => {
     if (FULL) expect(await dryRunOf(site, 1)).toMatchObject({ exitCode: 0 })
   })
 
+  test.runIf(FULL)('passes with UTF-8 in an environment file, and Latin-1 in its comment', async () => {
+    await using site = await deploySite('ansible', 'standalone')
+    await site.host(1).must(String.raw`printf '# Z\374rich\nSITE=Zürich\n' >>${LAUNCHER_FILES.ansible}`)
+    await expectProof(site, 'tried')
+  })
+
   test.runIf(FULL)('passes on the members of an ensemble that rewrite their configuration', async () => {
     await using site = await deploySite('debian', 'three members', { reconfig: true })
     await expectProof(site, 'unchanged')
