@@ -111,6 +111,12 @@ export function selectionOf(
 
 function noClientPort(base: TargetBase, usesTls: boolean): ZkopsError {
   if (base.source.kind === 'host' && base.source.notMember !== undefined) return base.source.notMember
+  const ownId = base.source.kind === 'host' ? base.source.ownId : undefined
+  const config = lacksAllPorts(base) && base.servers.find(({ id }) => id === ownId)?.config
+  if (config) {
+    const hint = 'If the file is damaged, restore it before the server restarts. Otherwise, add a clientPort.'
+    return new ZkopsError('usage', `${config} on ${nameOf(base)} sets no client port`, { file: config, hint })
+  }
   const missingPortError = (port: string, hint: string): ZkopsError =>
     new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
   if (usesTls) {

@@ -7,7 +7,7 @@ import { distinctServers, type FoundServer, type HostReport, outsideContainers }
 
 /** Returns the server in `report` that is member `id` of the ensemble of `namedServer`, or else why there is none. */
 export function confirmPeer(id: number, report: HostReport, namedServer: FoundServer): FoundServer | string {
-  const servers = outsideContainers(report).filter(({ unread }) => unread?.status !== 'missing')
+  const servers = outsideContainers(report).filter(({ unread, process }) => process || unread?.status !== 'missing')
   const objections = servers.map((server) => findObjection({ server, report }, id, namedServer))
   const peers = distinctServers(servers.filter((_, i) => objections[i] === undefined))
   const listedPeers = peers.filter(hasList)
@@ -32,8 +32,10 @@ export function formOneEnsemble(servers: readonly FoundServer[], report: HostRep
 
 /** Returns why `peer` is not member `id`, as a clause that follows the host's name, or undefined if it is. */
 function findObjection(peer: Sighted, id: number, namedServer: FoundServer): string | undefined {
-  const { settings, config, myid } = peer.server
+  const { settings, config, myid, dataDir, unread } = peer.server
+  if (unread?.status === 'missing') return `runs a server that cannot start again: ${unread.path} does not exist`
   if (settings === undefined) return `does not let this user read ${config || 'its zoo.cfg'}`
+  if (dataDir === undefined && !hasList(peer.server)) return `has neither a dataDir nor a server list in ${config}`
   const peerId = memberIdOf(peer)
   if (peerId === undefined) return 'has no readable myid'
   if (peerId !== id) return `is server ${peerId}`

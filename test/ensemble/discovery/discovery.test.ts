@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { withOptions } from '../../../src/config/inventory/build-target.ts'
 import {
   changeAmbiguity,
   chooseServer,
@@ -331,6 +332,7 @@ describe('a peer', () => {
     [{ myid: 3 }, 'is server 3'],
     [{ myid: null }, 'has no readable myid'],
     [{ status: 'denied' }, 'does not let this user read /a/zoo.cfg'],
+    [{ status: 'missing' }, 'runs a server that cannot start again: /a/zoo.cfg does not exist'],
     [{ list: listOf('zk1', 'zk2', 'zk3').replaceAll('888', '889') }, 'is server 2 of another ensemble'],
     [{ network: '10.9.9' }, 'is server 2 of another ensemble'],
     [{ placement: 'NSpid:\t7\t1' }, 'has no ZooKeeper server'],
@@ -370,6 +372,25 @@ describe('a peer', () => {
       await expect(findMembers(own, () => expect.unreachable())).rejects.toMatchObject({ code: 'input.malformed' })
     },
   )
+
+  describe('whose zoo.cfg was emptied while it runs', () => {
+    const report = host([
+      section('server', 'process'),
+      section('process', '7', 'java'),
+      section('config', 'read /a/zoo.cfg'),
+    ])
+
+    test('is not taken for a standalone server', () => {
+      expect(confirmPeer(2, report, named)).toBe('has neither a dataDir nor a server list in /a/zoo.cfg')
+    })
+
+    test('has that file named if the address leads to it', async () => {
+      const members = await findMembers(namedServer(SSH, WAY, report), async () => ({ kind: 'direct' }))
+      const base = baseOfDiscovery({ ownId: 1, members, via: 'exec', sharedExec: 'ssh {host}' }, SSH, false)
+      const error = { message: '/a/zoo.cfg on zk1 sets no client port', file: '/a/zoo.cfg' }
+      expect(() => withOptions(base, {}, {})).toThrow(expect.objectContaining(error))
+    })
+  })
 
   test('that is not confirmed runs no command, and gives its reason as text', async () => {
     const why = `docker exec x '$(echo run)' %s {id} é`
