@@ -32,11 +32,11 @@ export function isShared({ name, summary, helpGroup }: FlagDescription): boolean
 /** The shared flags of one group that a command takes. */
 export function sharedFlagNames(commandFlags: Readonly<Record<string, Flag>>, group: string): string[] {
   const allNames = new Set(['json', ...SHARED_FLAGS.map(([name]) => name)])
-  const rareLast = [...allNames].sort((a, b) => Number(RARE_FLAGS.includes(a)) - Number(RARE_FLAGS.includes(b)))
-  return rareLast.filter((name) => {
-    const flag = commandFlags[name]
-    return flag?.helpGroup === group.toUpperCase() && isShared(flag)
-  })
+  return [...allNames]
+    .flatMap((name) => commandFlags[name] ?? [])
+    .filter((flag) => flag.helpGroup === group.toUpperCase() && isShared(flag))
+    .sort((a, b) => flagRank(a) - flagRank(b))
+    .map(({ name }) => name)
 }
 
 export function flagRowsByHeader(flags: readonly Flag[]): Record<string, Row[]> {
