@@ -10,7 +10,8 @@ import { type HostName, type Network, PACKAGE } from './network.ts'
 import { debFiles } from './packages.ts'
 import { until } from './until.ts'
 
-const IPTABLES = 'iptables libip4tc2 libip6tc2 libxtables12 libmnl0 libnftnl11 libnetfilter-conntrack3 libnfnetlink0'
+export const IPTABLES =
+  'iptables libip4tc2 libip6tc2 libxtables12 libmnl0 libnftnl11 libnetfilter-conntrack3 libnfnetlink0'
 const PACKAGES = {
   docker: `docker.io containerd runc tini ${IPTABLES}`,
   podman: `podman conmon runc netavark catatonit golang-github-containers-common golang-github-containers-image

@@ -11,7 +11,7 @@ import { Host } from './host.ts'
 import { type Namespaces, PATH, unshare } from './namespace.ts'
 import { debianPackages } from './packages.ts'
 
-export type HostName = `zk${number}` | 'operator' | 'witness'
+export type HostName = `zk${number}` | 'operator' | 'witness' | 'cluster'
 
 export interface HostOptions {
   /** Directories or files of the machine, by the path at which the host sees them read-only. */
@@ -43,6 +43,7 @@ const ADDRESSES = new Map<string, string>([
   ...Array.from({ length: 20 }, (_, i) => [`zk${i + 1}`, `192.0.2.${i + 1}`] as const),
   ['operator', '192.0.2.100'],
   ['witness', '192.0.2.101'],
+  ['cluster', '192.0.2.110'],
 ])
 
 /** Needs root. `await using` ends every process on the hosts; so does the death of this process. */

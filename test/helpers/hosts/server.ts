@@ -13,10 +13,13 @@ import { until } from './until.ts'
 
 /** Makes /opt/zookeeper this release or release line. A running server keeps its own until it restarts. */
 export async function installZooKeeper(host: Host, release: string): Promise<void> {
-  const version = resolveRelease(release)
-  if (!prepared.has(version)) prepared.set(version, prepare(version))
-  await prepared.get(version)
-  await host.must(linkTo(version))
+  await prepareRelease(release)
+  await host.must(linkTo(resolveRelease(release)))
+}
+
+/** Makes a release or release line available to all hosts, with its class archive. */
+export function prepareRelease(release: string): Promise<void> {
+  return prepared.getOrInsertComputed(resolveRelease(release), prepare)
 }
 
 /** Replaces Apache's layout with Debian's package. Its libraries are those that libzookeeper-java installed on the machine. */

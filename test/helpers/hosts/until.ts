@@ -18,8 +18,12 @@ export async function within<T>(timeoutMs: number, probe: Probe<T>): Promise<T |
 }
 
 /** Like `within`, but throws an error that names the awaited state. */
-export async function until<T>(state: string | (() => Promise<string>), probe: Probe<T>): Promise<T> {
-  const value = await within(TIMEOUT_MS, probe)
+export async function until<T>(
+  state: string | (() => Promise<string>),
+  probe: Probe<T>,
+  timeoutMs = TIMEOUT_MS,
+): Promise<T> {
+  const value = await within(timeoutMs, probe)
   if (value !== undefined) return value
   throw new Error(`timed out waiting until ${typeof state === 'string' ? state : await state()}`)
 }

@@ -54,15 +54,19 @@ interface WitnessOptions {
   readonly port?: number
   /** The parent of the znodes that it creates. */
   readonly root?: string
+  /** Runs on its host before it starts. */
+  readonly prepare?: (host: Host) => Promise<void>
 }
 
 const CLIENT = '3.9.7'
+/** A new pod has a new address. */
+const NO_DNS_CACHE = ['-Dsun.net.inetaddr.ttl=1', '-Dsun.net.inetaddr.negative.ttl=1']
 
 /** Starts writing through these servers, and waits for the first acknowledgement. It ends with the network. */
 export async function startWitness(
   network: Network,
   ids: readonly number[],
-  { authority, port = PLAIN_PORT, root = '/witness' }: WitnessOptions = {},
+  { authority, port = PLAIN_PORT, root = '/witness', prepare }: WitnessOptions = {},
 ): Promise<Witness> {
   const jars = join(await installRelease(CLIENT, { progress: noProgress }), 'lib/*')
   const mounts = {
@@ -70,9 +74,10 @@ export async function startWitness(
     '/opt/logging': join(ROOT, 'test/helpers/java'),
   }
   const host = await network.start('witness', { mounts })
+  await prepare?.(host)
   if (authority !== undefined) await installClientStores(host, authority)
   const stores = Object.entries(CLIENT_STORES).map(([key, value]) => `-Dzookeeper.${key}=${value}`)
-  const properties = [`-Dwitness.port=${port}`, `-Dwitness.root=${root}`, ...stores].join(' ')
+  const properties = [`-Dwitness.port=${port}`, `-Dwitness.root=${root}`, ...NO_DNS_CACHE, ...stores].join(' ')
   const commands = new PassThrough()
   const classPath = `/opt/witness:/opt/logging:${RELEASES_DIR}/${CLIENT}/lib/*`
   const flags = '-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -XX:-UsePerfData'
