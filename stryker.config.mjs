@@ -4,7 +4,7 @@ export default {
   mutate: [
     'src/quorum/*.ts',
     'src/formats/{checksum,compression,jute,payload,snapshot,txnlog,txnlog/txn}/*.ts',
-    'src/formats/kernel/{body,kernel,plain}.ts',
+    'src/formats/kernel/{body,kernel}.ts',
     'src/ensemble/preflight/*.ts',
     'src/operations/ensemble/preflight.ts',
     'src/tree/verdict/*.ts',

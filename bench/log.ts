@@ -15,8 +15,6 @@ import { atMost, faster, headline, peak, peakAtMost, type Row, type Runs, slower
 
 const ROUNDS = 7
 const START_ROUNDS = 15
-/** Node 26 no longer has --no-expose-wasm, and --jitless would also slow down the JavaScript. */
-const WITHOUT_WASM = '--import=data:text/javascript,delete globalThis.WebAssembly'
 /** About 2,100 records: more than the JVM's bare start. */
 const FEW_BYTES = 663_000
 const MOST_MIB = 80
@@ -91,7 +89,6 @@ export async function* log(root: string, { megabytes }: BenchOptions): AsyncGene
         reader: peer(reader, large.folder),
         c: peer(c, large.file),
         small: ours(small).verify,
-        plain: [process.execPath, WITHOUT_WASM, ...ours(large).verify.slice(1)],
       },
       ROUNDS,
     )
@@ -102,7 +99,6 @@ export async function* log(root: string, { megabytes }: BenchOptions): AsyncGene
       c.library.replace('+', 'with'),
     )
     yield slower('verify : verify of a tenth', read.verify, read.small, 11)
-    yield faster("verify without WebAssembly : ZooKeeper's own reader", read.plain, read.reader, 1.5)
 
     const dryRun = ([program, ...args]: Command): Command => [program, ...args.slice(0, -1), '--dry-run']
     const written = inTurn(

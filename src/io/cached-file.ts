@@ -26,7 +26,7 @@ const SPILL_BYTES = 1 << 16
 export const CACHE_BYTES = SPILL_AT + SPILL_BYTES
 
 /** `memory` must be CACHE_BYTES long. Throws `input.missing`, `input.unreadable`. */
-export async function openCached(file: string, memory: Buffer = Buffer.alloc(CACHE_BYTES)): Promise<CachedFile> {
+export async function openCached(file: string, memory: Buffer): Promise<CachedFile> {
   const handle = await openQuietly(file).catch(throwFileError(file))
   let end = 0
   const blockInSlot = new Float64Array(SLOT_COUNT).fill(NO_BLOCK)

@@ -3,7 +3,6 @@
  * names, stats and ACLs. Values stay in their files.
  */
 
-import { createPlainTree } from './kernel/plain-tree.ts'
 import { NO_ROW, type Stat, type TreeCounts, type TreeKernel, type ValueLocation } from './kernel/tree-kernel.ts'
 import { createWasmTree } from './kernel/wasm-tree.ts'
 import { FAITHFUL_RULES } from './rules.ts'
@@ -15,7 +14,7 @@ export interface TreeOptions {
   readonly extendedTypes?: boolean
   /** The longest string or buffer that a server accepts, in bytes; see payloadLimit. */
   readonly limit: number
-  /** Overrides the kernel in tests. The default is the SIMD kernel, if the runtime supports it. */
+  /** Overrides the kernel in tests. */
   readonly kernel?: TreeKernel
 }
 
@@ -56,7 +55,7 @@ const MAX_BUFFER_BYTES = 1 << 30
 /** Creates a tree without znodes; `loadFresh` adds those of a new server. Throws `input.too-large`. */
 export function createTree(options: TreeOptions): Tree {
   const { limit, rules = FAITHFUL_RULES, extendedTypes = true } = options
-  const kernel = options.kernel ?? createWasmTree() ?? createPlainTree()
+  const kernel = options.kernel ?? createWasmTree()
   // A record has at most two strings. One that does not fit causes input.too-large.
   const maxRecordBytes = 2 * limit + RECORD_MARGIN_BYTES
   const bufferBytes = Math.min(Math.max(MIN_BUFFER_BYTES, maxRecordBytes), MAX_BUFFER_BYTES)

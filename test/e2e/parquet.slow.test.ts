@@ -311,9 +311,8 @@ describe('an export of many row groups', { timeout: 120_000 }, () => {
   }, 120_000)
 
   test.each([
-    ['with WebAssembly', ''],
+    ['with threads', ''],
     ['under a limit on address space, without threads', 'ulimit -v 12000000;'],
-    ['without WebAssembly', 'export NODE_OPTIONS=--jitless;'],
   ])('has every value in its row, %s', async (_, prefix) => {
     expect(dump(prefix, 'groups.parquet').status).toBe(0)
     const digest = (i: number): string => createHash('md5').update(valueAt(i)).digest('hex')

@@ -1,9 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { rulesOf } from '../../src/tree/rules.ts'
 import { FIXTURES, recorded, seeded } from '../helpers/fixtures/fixtures.ts'
+import { createPlainTree } from '../helpers/oracles/kernels/tree.ts'
 import {
   dump,
   type RestoreCase,

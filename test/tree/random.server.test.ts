@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { FAITHFUL_RULES, rulesOf } from '../../src/tree/rules.ts'
 import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { createPlainTree } from '../helpers/oracles/kernels/tree.ts'
 import {
   dump,
   type RestoreCase,

@@ -6,7 +6,6 @@ import { OP } from '../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../src/formats/txnlog/types.ts'
 import { ZkopsError } from '../../src/support/errors.ts'
 import { loadFresh } from '../../src/tree/fresh.ts'
-import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { loadSnapshot } from '../../src/tree/load.ts'
 import { RULE, rulesOf } from '../../src/tree/rules.ts'
 import { createTree, type Tree } from '../../src/tree/tree.ts'
@@ -15,6 +14,7 @@ import { encodeTxn } from '../helpers/builders/encode.ts'
 import { create, OPEN_ACL, text, txn } from '../helpers/builders/log.ts'
 import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
 import { FIXTURES, FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { createPlainTree } from '../helpers/oracles/kernels/tree.ts'
 
 /** The digest of a new, empty tree in every release. */
 const FRESH_DIGEST = 1_371_985_504n

@@ -42,17 +42,21 @@ export async function writeParquetFile<T>(
   const discard = (): void => rmSync(temporary, { force: true })
   const handle = await createFile(temporary, 0o600, ownerOfResult(0o600)).catch(fail)
   process.once('exit', discard)
-  const withWriteErrors = (write: (group: RowGroup) => void) => (group: RowGroup) => {
+  const withWriteErrors = <T>(write: () => T): T => {
     try {
-      write(group)
+      return write()
     } catch (error) {
-      fail(error)
+      return fail(error)
     }
   }
   let output: OpenParquetOutput | undefined
   try {
-    output = await parquetOutput(handle, `${CREATED_BY}${version}`).catch(fail)
-    const result = await fill({ add: withWriteErrors(output.add), finish: withWriteErrors(output.finish) })
+    output = withWriteErrors(() => parquetOutput(handle, `${CREATED_BY}${version}`))
+    const { add, finish } = output
+    const result = await fill({
+      add: (group) => withWriteErrors(() => add(group)),
+      finish: (group) => withWriteErrors(() => finish(group)),
+    })
     await output.sync().catch(fail)
     await rename(temporary, target).catch(fail)
     await syncDirectory(dirname(target)).catch(fail)

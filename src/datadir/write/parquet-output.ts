@@ -20,9 +20,9 @@ export interface OpenParquetOutput extends ParquetOutput {
 const LARGE_PAGE_BYTES = 2 << 20
 
 /** The returned methods throw file system errors unchanged. */
-export async function parquetOutput(handle: FileHandle, createdBy: string): Promise<OpenParquetOutput> {
+export function parquetOutput(handle: FileHandle, createdBy: string): OpenParquetOutput {
   const write = (bytes: Uint8Array): void => writeFully(handle.fd, bytes)
-  const encode = await groupEncoder(write)
+  const encode = groupEncoder(write)
   const syncs = backgroundSyncs(handle)
   let footer: ReturnType<typeof parquetFooter> | undefined
   let thread: EncoderThread | undefined

@@ -108,8 +108,8 @@ function copyInto(buffer: ArrayBuffer, group: RowGroup): RowGroup {
   return { ...group, chunks: group.chunks.map((chunk) => ({ ...chunk, pages: chunk.pages.map(copyPage) })) }
 }
 
-async function serve({ fd, port, state }: Setup): Promise<void> {
-  const encode = await groupEncoder((bytes) => writeFully(fd, bytes))
+function serve({ fd, port, state }: Setup): void {
+  const encode = groupEncoder((bytes) => writeFully(fd, bytes))
   port.on('message', ({ group, offset, buffer }: Request) => {
     try {
       port.postMessage({ buffer, metadata: encode(group, offset) } satisfies Reply, [buffer])
@@ -123,4 +123,4 @@ async function serve({ fd, port, state }: Setup): Promise<void> {
   Atomics.store(state, 0, STATE.idle)
 }
 
-if (workerData?.parquetEncoder) void serve(workerData.parquetEncoder)
+if (workerData?.parquetEncoder) serve(workerData.parquetEncoder)

@@ -4,7 +4,7 @@ const BLOCK = 3800
 
 /**
  * The unsigned Adler-32 of [from, to), continuing from `start` (initially 1). The kernel's SIMD version is several
- * times faster. This one is for small inputs and for runtimes without SIMD.
+ * times faster. This one is for small inputs.
  */
 export function adler32(bytes: Uint8Array, start = 1, from = 0, to = bytes.length): number {
   let a = start & 0xffff

@@ -1,7 +1,7 @@
 import { errorName } from '../txnlog/ops.ts'
+import { findBytes } from './find-bytes.ts'
 import { FIRST_FREE, type Kernel, OUTPUT_AT, OUTPUT_BYTES, TABLE_AT, TABLE_ROWS } from './kernel.ts'
 import { LINE_FORMAT, type LineStop, type LineWriter } from './lines.ts'
-import { findBytes, plainKernel } from './plain.ts'
 import type { StopKind } from './stop.ts'
 import { WASM_BASE64 } from './wasm.ts'
 import { growingMemory, instantiate, type WasmMemory } from './webassembly.ts'
@@ -45,15 +45,9 @@ const ERROR_NAME_BYTES = 32
 /** In UTF-16 units, each of which takes at most three bytes. */
 const MAX_PREFIX_LENGTH = 4096
 
-/** The SIMD kernel where the runtime has SIMD, else the plain one. */
+/** Throws `environment.webassembly`. */
 export function createKernel(): Kernel {
-  return createWasmKernel() ?? plainKernel()
-}
-
-/** Undefined where WebAssembly or its SIMD instructions are missing (`node --jitless`). */
-export function createWasmKernel(): Kernel | undefined {
   const kernel = instantiate<LogExports>(WASM_BASE64)
-  if (kernel === undefined) return undefined
   // The table has two words per row. WebAssembly returns signed integers, which `>>> 0` converts to unsigned.
   const memory = growingMemory(kernel, { first: FIRST_FREE, tableAt: TABLE_AT, words: TABLE_ROWS * 2 })
   return {

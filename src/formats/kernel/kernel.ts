@@ -7,7 +7,7 @@ import type { WasmMemory } from './webassembly.ts'
 
 /**
  * Frames records in the kernel's memory. Input is read directly into `bytes()`, so nothing is copied. All positions are
- * indices into that memory. Both implementations give the same results.
+ * indices into that memory.
  */
 export interface Kernel extends Memory {
   /**
@@ -30,11 +30,11 @@ export interface Kernel extends Memory {
   firstIrregularStep(row: number, count: number): number
   /** The first occurrence of `needle` (at least 2 bytes) in [from, to), or `to`. */
   find(from: number, to: number, needle: Uint8Array): number
-  /** Undefined in the plain kernel. */
+  /** Undefined in the kernel of a tree. */
   readonly lines: LineWriter | undefined
   /**
-   * Shared with other modules that process the same bytes; undefined in the plain kernel. If one of them grows it, call
-   * `reserve(0)` to refresh `bytes()` and `table()`.
+   * Shared with other modules that process the same bytes; undefined in the kernel of a tree. If one of them grows it,
+   * call `reserve(0)` to refresh `bytes()` and `table()`.
    */
   readonly memory: WasmMemory | undefined
 }

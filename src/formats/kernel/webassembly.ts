@@ -1,4 +1,4 @@
-import { attempt, attemptUnless } from '../../support/errors.ts'
+import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 
 /** The part of the API that is used. TypeScript declares WebAssembly only in its DOM library. */
 interface WebAssemblyApi {
@@ -11,28 +11,46 @@ export interface WasmMemory {
   readonly buffer: ArrayBuffer
 }
 
+const ADDRESS_SPACE_BYTES = 2 ** 32
+const CANNOT_READ = 'cannot process logs and snapshots'
+
 /** Modules are compiled once per process, because reading many small files creates an instance for each. */
 const compiledModules = new Map<string, object>()
 
-const api = (): WebAssemblyApi | undefined => (globalThis as { WebAssembly?: WebAssemblyApi }).WebAssembly
-
-/** Returns undefined if WebAssembly or its SIMD instructions are missing (`node --jitless`). */
-export function compile(base64: string): object | undefined {
-  const wasm = api()
-  if (wasm === undefined) return undefined
-  const compileModule = () => new wasm.Module(Buffer.from(base64, 'base64'))
-  return attempt(() => compiledModules.getOrInsertComputed(base64, compileModule))
+function api(): WebAssemblyApi {
+  const { WebAssembly } = globalThis as { WebAssembly?: WebAssemblyApi }
+  if (WebAssembly !== undefined) return WebAssembly
+  throw new ZkopsError('environment.webassembly', `${CANNOT_READ}: WebAssembly is disabled in this Node.js`, {
+    hint: 'Remove --jitless from the options of Node.js and from NODE_OPTIONS.',
+  })
 }
 
-/** The exports of a new instance; undefined where the module does not compile, or its memory cannot be reserved. */
-export function instantiate<Exports>(
-  base64: string,
-  imports: Readonly<Record<string, object>> = {},
-): Exports | undefined {
+/** Throws `environment.webassembly` if WebAssembly or its SIMD instructions are missing. */
+export function compile(base64: string): object {
+  const { Module } = api()
+  try {
+    return compiledModules.getOrInsertComputed(base64, () => new Module(Buffer.from(base64, 'base64')))
+  } catch (error) {
+    throw new ZkopsError('environment.webassembly', `${CANNOT_READ}: WebAssembly SIMD is unavailable`, {
+      hint: 'Use a processor with SSE4.1 or NEON. In a virtual machine, select a CPU model that has them.',
+      cause: error,
+    })
+  }
+}
+
+/** The exports of a new instance. Throws `environment.webassembly`. */
+export function instantiate<Exports>(base64: string, imports: Readonly<Record<string, object>> = {}): Exports {
   const module = compile(base64)
-  if (module === undefined) return undefined
-  const { Instance } = api()!
-  return attemptUnless(RangeError, () => new Instance(module, imports).exports as Exports)
+  const { Instance } = api()
+  const instance = attemptUnless(RangeError, () => new Instance(module, imports))
+  if (instance === undefined) throw noKernelMemory()
+  return instance.exports as Exports
+}
+
+export function noKernelMemory(): ZkopsError {
+  return new ZkopsError('environment.webassembly', `${CANNOT_READ}: WebAssembly cannot reserve its memory`, {
+    hint: 'Raise the limit on memory or address space (ulimit -v).',
+  })
 }
 
 /** A module's growable memory, and a table in that memory. */
@@ -54,7 +72,7 @@ export function growingMemory(
     bytes: () => bytes,
     table: () => table,
     reserve(size) {
-      const isReserved = module.reserve(size) !== 0
+      const isReserved = size < ADDRESS_SPACE_BYTES && module.reserve(size) !== 0
       if (bytes.length !== memory.buffer.byteLength) {
         bytes = new Uint8Array(memory.buffer)
         table = new Uint32Array(memory.buffer, tableAt, words)

@@ -2,7 +2,7 @@
 import { ByteWriter, type SchemaElement, type Writer } from 'hyparquet-writer'
 import { writeDataPageV2 } from 'hyparquet-writer/src/datapage.js'
 import { writeDictionaryPage } from 'hyparquet-writer/src/dictionary.js'
-import { snappyCompress } from 'hyparquet-writer/src/snappy.js'
+import { snappyCompressor } from 'hysnappy'
 import type { ChunkMetadata, GroupMetadata, Page, RowGroup } from './types.ts'
 
 type PageOptions = Parameters<typeof writeDataPageV2>[0]
@@ -140,8 +140,9 @@ export class StreamWriter extends ByteWriter {
   }
 }
 
-export async function groupEncoder(write: WriteBytes): Promise<EncodeGroup> {
-  const compress = await loadSnappy()
+export function groupEncoder(write: WriteBytes): EncodeGroup {
+  // Snappy in WebAssembly is four times as fast as the codec of hyparquet-writer.
+  const compress = snappyCompressor()
   const output = new StreamWriter(write)
   return ({ rows, chunks }, offset) => {
     output.offset = offset
@@ -153,15 +154,5 @@ export async function groupEncoder(write: WriteBytes): Promise<EncodeGroup> {
       total_byte_size: columns.reduce((sum, { meta_data }) => sum + meta_data!.total_uncompressed_size, 0n),
       total_compressed_size: BigInt(output.offset - offset),
     }
-  }
-}
-
-/** Snappy in WebAssembly is four times as fast as the library's codec, which is the fallback for `node --jitless`. */
-async function loadSnappy(): Promise<Compress> {
-  try {
-    const { snappyCompressor } = await import('hysnappy')
-    return snappyCompressor()
-  } catch {
-    return snappyCompress
   }
 }

@@ -35,8 +35,8 @@ export interface NodeBatch extends NodeRows {
   /** Add this to an index in `bytes` to get the file offset. */
   readonly base: number
   readonly acls: AclTable
-  /** Formats the rows of this table as text. Undefined if SIMD is unavailable. */
-  readonly lines: NodeLines | undefined
+  /** Formats the rows of this table as text. */
+  readonly lines: NodeLines
   /** Counts rows of this table. */
   readonly usage: UsageCounter
 }

@@ -36,10 +36,7 @@ export class VerifyAhead {
   ): VerifyAhead | undefined {
     const sizes = logs.map(({ file }) => seekableSize(file))
     if (sizes.reduce((sum, size) => sum + size, 0) < leastBytes || coreCount() < 2) return undefined
-    const module = compile(WASM_BASE64)
-    return module === undefined
-      ? undefined
-      : new VerifyAhead(logs, sizes, rangeBytes, { module, limit, layout: LAYOUT })
+    return new VerifyAhead(logs, sizes, rangeBytes, { module: compile(WASM_BASE64), limit, layout: LAYOUT })
   }
 
   private constructor(logs: readonly LogFile[], sizes: readonly number[], rangeBytes: number, setup: Setup) {

@@ -25,7 +25,7 @@ export function nodeWriter(form: NodeForm, write: WriteBytes): (batch: NodeDumpB
   let isStarted = false
   return (batch) => {
     const { lines, count } = batch
-    if (lines === undefined || format === undefined) {
+    if (format === undefined) {
       for (let row = 0; row < count; row++) write(form.line(batch, row))
       return
     }
@@ -41,8 +41,7 @@ function writeWithKernel(
   form: NodeForm,
   write: WriteBytes,
 ): void {
-  const lines = batch.lines!
-  const { count } = batch
+  const { lines, count } = batch
   // The kernel stops before this row, because it cannot redact.
   let secretRow = form.data && !form.showSecrets ? nextSecretNode(batch, 0) : count
   let row = 0
@@ -62,7 +61,7 @@ function writeWithKernel(
 
 /** Passes the text of a znode's ACL to the kernel. Returns false if it does not fit. */
 function trySetAcl(batch: NodeDumpBatch, row: number, form: NodeForm): boolean {
-  return batch.lines!.setAcl(row, form.acl(batch.acls, nodeAt(batch, row).aclRef))
+  return batch.lines.setAcl(row, form.acl(batch.acls, nodeAt(batch, row).aclRef))
 }
 
 /** Returns the first row from `fromRow` on whose path may hold a secret, or `count` if there is none. */

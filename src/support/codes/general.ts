@@ -124,6 +124,11 @@ export const ENVIRONMENT_ERRORS = errorCatalogue(ENVIRONMENT, {
     cause: 'Other processes or sandboxes use the ports that were tried.',
     remedy: 'Remove unused sandboxes with "zkops sandbox down", and retry.',
   },
+  'environment.webassembly': {
+    summary: 'WebAssembly, which reads transaction logs and snapshots, is unavailable.',
+    cause: 'Node.js runs with --jitless, the processor lacks SIMD instructions, or memory cannot be reserved.',
+    remedy: 'Remove --jitless, use a processor with SSE4.1 or NEON, or raise the memory limit, as the message says.',
+  },
   'environment.program': {
     summary: 'The decoding program could not be run.',
     cause: 'The command in --decode-with is missing or not executable.',

@@ -1,5 +1,5 @@
 import type { Kernel } from '../../formats/kernel/kernel.ts'
-import type { NodeStat } from '../../formats/snapshot/node.ts'
+import { type DIGEST_STAT, type NodeStat, STAT, STAT_BYTES } from '../../formats/snapshot/node.ts'
 
 /** The location of a value. Its bytes are never copied, and are read from file `source` when needed. */
 export interface ValueLocation {
@@ -31,6 +31,24 @@ export function readStatAt(view: DataView, at: number, field: Readonly<Record<ke
     ephemeralOwner: view.getBigInt64(at + field.ephemeralOwner),
     pzxid: view.getBigInt64(at + field.pzxid),
   }
+}
+
+/** The 60 bytes of a stat, in the digest's order or the file's. */
+export function statBytesOf(stat: Stat, field: typeof STAT | typeof DIGEST_STAT = STAT): Uint8Array {
+  // The offsets in STAT count from the ACL reference.
+  const origin = field.czxid
+  const bytes = new Uint8Array(STAT_BYTES)
+  const view = new DataView(bytes.buffer)
+  view.setBigInt64(field.czxid - origin, stat.czxid)
+  view.setBigInt64(field.mzxid - origin, stat.mzxid)
+  view.setBigInt64(field.pzxid - origin, stat.pzxid)
+  view.setBigInt64(field.ctime - origin, stat.ctime)
+  view.setBigInt64(field.mtime - origin, stat.mtime)
+  view.setInt32(field.version - origin, stat.version)
+  view.setInt32(field.cversion - origin, stat.cversion)
+  view.setInt32(field.aversion - origin, stat.aversion)
+  view.setBigInt64(field.ephemeralOwner - origin, stat.ephemeralOwner)
+  return bytes
 }
 
 export interface TreeCounts {

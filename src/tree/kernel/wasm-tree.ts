@@ -3,6 +3,7 @@
  * memory, and `row` is its address. Writers read every znode, so rows are read directly instead of through calls.
  */
 
+import { findBytes } from '../../formats/kernel/find-bytes.ts'
 import {
   FIRST_FREE,
   type Kernel,
@@ -12,7 +13,6 @@ import {
   TABLE_ROWS,
   VECTOR_GAP,
 } from '../../formats/kernel/kernel.ts'
-import { findBytes } from '../../formats/kernel/plain.ts'
 import type { StopKind } from '../../formats/kernel/stop.ts'
 import { instantiate } from '../../formats/kernel/webassembly.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
@@ -54,17 +54,12 @@ const NAME_MASK = 0x1fffffff
 /** Names below this length are returned in reusable arrays. */
 const SHORT_NAME_BYTES = 128
 
-/** Undefined where WebAssembly or its SIMD instructions are missing. */
-export function createWasmTree(): TreeKernel | undefined {
-  const kernel = instantiate<Exports>(WASM_BASE64)
-  return kernel === undefined ? undefined : createTreeKernel(kernel)
-}
-
 /**
  * Adapts the module's exports. WebAssembly returns 32-bit values as signed, so `>>> 0` converts addresses and checksums
- * to unsigned.
+ * to unsigned. Throws `environment.webassembly`.
  */
-function createTreeKernel(kernel: Exports): TreeKernel {
+export function createWasmTree(): TreeKernel {
+  const kernel = instantiate<Exports>(WASM_BASE64)
   let { buffer } = kernel.memory
   let bytes = new Uint8Array(buffer)
   let view = new DataView(buffer)

@@ -6,11 +6,11 @@ import { logsFrom } from '../../../src/datadir/data-files.ts'
 import { restore } from '../../../src/datadir/read/restore.ts'
 import type { RestorePoint } from '../../../src/datadir/read/restore-point.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { createPlainTree } from '../../../src/tree/kernel/plain-tree.ts'
 import type { TreeKernel } from '../../../src/tree/kernel/tree-kernel.ts'
 import { create, log, writeOldFile } from '../../helpers/builders/log.ts'
 import { BASE, node, snapshot as snapshotBytes } from '../../helpers/builders/snapshot.ts'
 import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { createPlainTree } from '../../helpers/oracles/kernels/tree.ts'
 
 const PLACE = join(FIXTURES, '3.9.5/standalone')
 const LOGS = join(PLACE, 'datalog')

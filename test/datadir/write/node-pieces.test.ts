@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { nodePieces } from '../../../src/datadir/write/node-pieces.ts'
 import { juteWriter } from '../../../src/formats/jute/writer.ts'
-import { createPlainTree } from '../../../src/tree/kernel/plain-tree.ts'
 import { createWasmTree } from '../../../src/tree/kernel/wasm-tree.ts'
 import { loadSnapshot } from '../../../src/tree/load.ts'
 import { createTree } from '../../../src/tree/tree.ts'
@@ -12,6 +11,7 @@ import { writeNode } from '../../helpers/builders/encode.ts'
 import { readBytes } from '../../helpers/builders/log.ts'
 import { BASE, COMPRESSIONS, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { seeded } from '../../helpers/fixtures/fixtures.ts'
+import { createPlainTree } from '../../helpers/oracles/kernels/tree.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-node-pieces-'))
 afterAll(() => rmSync(folder, { recursive: true }))

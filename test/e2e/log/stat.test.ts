@@ -282,11 +282,6 @@ describe('JSON', () => {
       txns: 10,
     })
   })
-
-  test('gives the same result without WebAssembly', { tags: ['slow'] }, async () => {
-    const args = ['log', 'stat', '--json', join(FIXTURES, '3.9.5/standalone/datalog')]
-    expect((await zkops(args, { nodeArgs: ['--jitless'] })).stdout).toBe((await zkops(args)).stdout)
-  })
 })
 
 describe('input', () => {

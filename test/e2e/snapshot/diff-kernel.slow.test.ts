@@ -1,4 +1,5 @@
 /* The kernel's lines of `snapshot diff` are, byte for byte, those of the plain JavaScript path. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +10,7 @@ import { OPEN_ACL, text } from '../../helpers/builders/log.ts'
 import { BASE, type NodeOptions, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { DECLINING_KERNELS } from '../../helpers/mocks/declining-kernels.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-diff-kernel-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
@@ -75,7 +77,7 @@ test.each([
   '--json',
 ])('snapshot diff %s', { timeout: 120_000 }, async (flags) => {
   const args = `snapshot diff a b ${flags}`.trim().split(' ')
-  const [fast, plain] = await Promise.all([zkops(args, { cwd }), zkops(args, { cwd, nodeArgs: ['--jitless'] })])
+  const [fast, plain] = await Promise.all([zkops(args, { cwd }), zkops(args, { cwd, ...DECLINING_KERNELS })])
   expect([fast.exitCode, plain.exitCode]).toEqual([1, 1])
   const expected = plain.stdout.split('\n')
   const lines = fast.stdout.split('\n')

@@ -9,6 +9,7 @@ import { parseCsv } from '../../helpers/assertions/csv.ts'
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { FIXTURES, fixtureSnapshots, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { DECLINING_KERNELS } from '../../helpers/mocks/declining-kernels.ts'
 import { ORACLE_RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
 import { sampled } from '../../helpers/runner/sample.ts'
 
@@ -77,7 +78,7 @@ describe('snapshot dump', () => {
     },
   )
 
-  test.each(['text', 'jsonl', 'csv'])('%s is the same without WebAssembly', async (format) => {
+  test.each(['text', 'jsonl', 'csv'])("%s is the same without the kernel's formatter", async (format) => {
     const odd = write(
       'snapshot.1',
       snapshot([
@@ -103,7 +104,7 @@ describe('snapshot dump', () => {
       for (const width of ['40', '1', '0', '5000']) {
         const args = ['snapshot', 'dump', '--format', format, '--data-width', width, file]
         const fast = await zkops(args)
-        const plain = await zkops(args, { nodeArgs: ['--jitless'] })
+        const plain = await zkops(args, DECLINING_KERNELS)
         expect(fast.exitCode).toBe(0)
         expect(fast.stdout === plain.stdout, `${file} ${width}`).toBe(true)
         // no control characters of the data reach a terminal

@@ -1,16 +1,16 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { createKernel, createWasmKernel } from '../../../src/formats/kernel/create.ts'
+import { createKernel } from '../../../src/formats/kernel/create.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS } from '../../../src/formats/kernel/kernel.ts'
-import { plainKernel } from '../../../src/formats/kernel/plain.ts'
 import { STOP } from '../../../src/formats/kernel/stop.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { encodeRecord, encodeTxn } from '../../helpers/builders/encode.ts'
 import { create, creates, OPEN_ACL, record, text, txn } from '../../helpers/builders/log.ts'
 import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
+import { plainKernel } from '../../helpers/oracles/kernels/log.ts'
 
 const LIMIT = 2_097_150
-const wasm = createWasmKernel()!
+const wasm = createKernel()
 const kernels: readonly (readonly [string, Kernel])[] = [
   ['wasm', wasm],
   ['plain', plainKernel()],
@@ -27,11 +27,6 @@ function walk(kernel: Kernel, bytes: Uint8Array, limit = LIMIT, capacity = TABLE
     at: kernel.stopAt() - FIRST_FREE,
   }
 }
-
-test('SIMD is available on the tested runtimes', () => {
-  expect(createWasmKernel()).toBeDefined()
-  expect(createKernel()).toBeDefined()
-})
 
 describe.each(kernels)('%s', (_name, kernel) => {
   test('adler32', async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { crc32, crc32 as zlibCrc32 } from 'node:zlib'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { createWasmSnapshotKernel } from '../../../src/formats/snapshot/kernel/create.ts'
+import { createSnapshotKernel } from '../../../src/formats/snapshot/kernel/create.ts'
 import {
   FIRST_FREE,
   NODE_FLAG,
@@ -11,13 +11,13 @@ import {
   ROW_WORDS,
   type SnapshotKernel,
 } from '../../../src/formats/snapshot/kernel/kernel.ts'
-import { plainSnapshotKernel } from '../../../src/formats/snapshot/kernel/plain.ts'
 import { type SnapshotEnd, type SnapshotPart, scanSnapshot } from '../../../src/formats/snapshot/scan.ts'
 import { Siblings } from '../../../src/formats/snapshot/siblings.ts'
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { FIXTURES, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { plainSnapshotKernel } from '../../helpers/oracles/kernels/snapshot.ts'
 
-const wasm = createWasmSnapshotKernel()!
+const wasm = createSnapshotKernel()
 const plain = plainSnapshotKernel()
 
 /** Everything a kernel says of a snapshot that comes in pieces. */

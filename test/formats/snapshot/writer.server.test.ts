@@ -6,8 +6,7 @@ import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { snappyDecoder } from '../../../src/formats/compression/snappy.ts'
 import { encodeSnappyBlock } from '../../../src/formats/compression/snappy-encode.ts'
-import { createWasmSnapshotKernel } from '../../../src/formats/snapshot/kernel/create.ts'
-import { plainSnapshotKernel } from '../../../src/formats/snapshot/kernel/plain.ts'
+import { createSnapshotKernel } from '../../../src/formats/snapshot/kernel/create.ts'
 import { nodeAt } from '../../../src/formats/snapshot/node.ts'
 import { type SnapshotEnd, scanSnapshot } from '../../../src/formats/snapshot/scan.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../../src/formats/snapshot/writer.ts'
@@ -16,6 +15,7 @@ import { encodeNode } from '../../helpers/builders/encode.ts'
 import { BASE, COMPRESSIONS, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
 import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
 import { fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
+import { plainSnapshotKernel } from '../../helpers/oracles/kernels/snapshot.ts'
 import { loadWithServer, ORACLE_RELEASES } from '../../helpers/oracles/zookeeper.ts'
 import { sampled } from '../../helpers/runner/sample.ts'
 
@@ -32,7 +32,7 @@ function unpacked(file: string): Buffer {
 }
 
 const KERNELS = [
-  ['wasm', createWasmSnapshotKernel()!],
+  ['wasm', createSnapshotKernel()],
   ['plain', plainSnapshotKernel()],
 ] as const
 
@@ -46,7 +46,7 @@ async function rewritten(bytes: Buffer, kernel = KERNELS[0][1]): Promise<Buffer>
     return piece.length
   }
   const pieces: Uint8Array[] = []
-  const writer = snapshotWriter(createWasmSnapshotKernel()!, (piece) => pieces.push(piece.slice()))
+  const writer = snapshotWriter(createSnapshotKernel(), (piece) => pieces.push(piece.slice()))
   const parts = scanSnapshot(kernel, read, { limit: 2 ** 21, digest: true, chunkBytes: 4096 })
   let header: SnapshotEnd['header'] = null
   let sessions: { id: bigint; timeoutMs: number }[] = []

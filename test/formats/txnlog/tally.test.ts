@@ -1,14 +1,12 @@
 import { readFileSync } from 'node:fs'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { createWasmKernel } from '../../../src/formats/kernel/create.ts'
+import { createKernel } from '../../../src/formats/kernel/create.ts'
 import { FIRST_FREE, type Kernel, TABLE_AT } from '../../../src/formats/kernel/kernel.ts'
-import { plainKernel } from '../../../src/formats/kernel/plain.ts'
 import type { WasmMemory } from '../../../src/formats/kernel/webassembly.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { DEFAULT_JUTE_MAXBUFFER, maxBufferBytes, payloadLimit, scanLog } from '../../../src/formats/txnlog/scan.ts'
 import { createTally } from '../../../src/formats/txnlog/tally/create.ts'
-import { plainTally } from '../../../src/formats/txnlog/tally/plain.ts'
 import {
   BOUNDS,
   type Bounds,
@@ -18,17 +16,18 @@ import {
   type TallyResult,
   topKeys,
 } from '../../../src/formats/txnlog/tally/tally.ts'
-import { wasmTally } from '../../../src/formats/txnlog/tally/wasm.ts'
 import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
 import { encodeBody } from '../../helpers/builders/encode.ts'
 import { create, log, readBytes, record, text, txn } from '../../helpers/builders/log.ts'
 import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 import { sampledLogs } from '../../helpers/fixtures/sampled-logs.ts'
 import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
+import { plainKernel } from '../../helpers/oracles/kernels/log.ts'
+import { plainTally } from '../../helpers/oracles/kernels/tally.ts'
 
 const LIMIT = payloadLimit(DEFAULT_JUTE_MAXBUFFER)
 const EXACT: TallyOptions = { bounds: null, depth: 2 }
-const kernel = createWasmKernel()!
+const kernel = createKernel()
 
 /** The records of a log, counted by each. */
 async function tally(bytes: Uint8Array, tallies: readonly Tally[], on: Kernel = kernel): Promise<TallyResult[]> {
@@ -39,7 +38,7 @@ async function tally(bytes: Uint8Array, tallies: readonly Tally[], on: Kernel = 
 
 /** Plain first: the other one may make the memory larger. */
 const both = (bytes: Uint8Array, options: TallyOptions) =>
-  tally(bytes, [plainTally(options), wasmTally(kernel, maxBufferBytes(LIMIT), options)!])
+  tally(bytes, [plainTally(options), createTally(kernel, LIMIT, options)])
 
 const listed = (counts: KeyCounts) => ({
   keys: counts.keys,
@@ -253,7 +252,7 @@ describe('many keys', { tags: ['slow'] }, () => {
 
   test('are counted exactly', async () => {
     const options: TallyOptions = { bounds: null, depth: 2 }
-    const [result] = await tally(bytes, [wasmTally(kernel, maxBufferBytes(LIMIT), options)!])
+    const [result] = await tally(bytes, [createTally(kernel, LIMIT, options)])
     expect([result!.paths.keys, result!.sessions.keys, result!.paths.missed]).toEqual([COUNT, COUNT * 1.2, 0])
     let wrong = 0
     result!.paths.each((count, _bytes, ref) => {
@@ -350,7 +349,7 @@ test('exact counts that do not fit in memory are an error', { tags: ['slow'] }, 
     .WebAssembly
   const memory = new Memory({ initial: 90, maximum: 120 })
   const small: Kernel = { ...plainKernel(), memory, reserve: () => true }
-  const exact = wasmTally(small, maxBufferBytes(LIMIT), EXACT)!
+  const exact = createTally(small, LIMIT, EXACT)
   const copying: Tally = {
     add(batch) {
       new Uint8Array(memory.buffer).set(batch.bytes.subarray(FIRST_FREE, FIRST_FREE + (4 << 20)), FIRST_FREE)
@@ -366,13 +365,12 @@ test('exact counts that do not fit in memory are an error', { tags: ['slow'] }, 
   })
 })
 
-test('falls back to JavaScript without SIMD, or if the record limit leaves no memory', async () => {
-  const bytes = log([create(1n, '/a')])
-  const plain = plainKernel()
-  plain.reserve(FIRST_FREE)
-  expect(wasmTally(plain, maxBufferBytes(LIMIT), EXACT)).toBeUndefined()
-  const [result] = await tally(bytes, [createTally(plain, LIMIT, EXACT)], plain)
+test.each([2 ** 30, 2 ** 31 - 1])('counts with a record limit of %i bytes', async (limit) => {
+  const own = createKernel()
+  const [result] = await tally(log([create(1n, '/a')]), [createTally(own, limit, EXACT)], own)
   expect(listed(result!.paths).all).toMatchObject([{ key: '/a', count: 1 }])
-  expect(wasmTally(kernel, maxBufferBytes(2 ** 31 - 1), EXACT)).toBeUndefined()
+})
+
+test('the buffer of a scan doubles until the longest record fits', () => {
   expect([LIMIT, 5 << 20].map(maxBufferBytes)).toEqual([4 << 20, 8 << 20])
 })

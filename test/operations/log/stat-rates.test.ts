@@ -1,10 +1,10 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { plainKernel } from '../../../src/formats/kernel/plain.ts'
 import { scanLog } from '../../../src/formats/txnlog/scan.ts'
 import { MAX_SHOWN, type Rates } from '../../../src/operations/log/stat/rate-series.ts'
 import { rateMeter } from '../../../src/operations/log/stat/rates.ts'
 import { create, log, readBytes } from '../../helpers/builders/log.ts'
+import { plainKernel } from '../../helpers/oracles/kernels/log.ts'
 
 const START = Date.parse('2026-01-01T00:00:00Z')
 

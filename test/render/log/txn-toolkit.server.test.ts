@@ -7,6 +7,7 @@ import type { Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
 import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
 import { type CliOptions, zkops } from '../../helpers/cli/run.ts'
 import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { DECLINING_KERNELS } from '../../helpers/mocks/declining-kernels.ts'
 import { withOrdinarySpaces } from '../../helpers/oracles/toolkit-times.ts'
 import { runJava } from '../../helpers/oracles/zookeeper.ts'
 import { sampled } from '../../helpers/runner/sample.ts'
@@ -91,8 +92,7 @@ describe('records that real servers rarely write', () => {
     const file = join(folder, name.replaceAll(' ', '-'))
     expect(expected[i]).toContain('EOF reached')
     expect(await ours(file)).toBe(expected[i])
-    // without SIMD
-    expect(await ours(file, { nodeArgs: ['--jitless'] })).toBe(expected[i])
+    expect(await ours(file, DECLINING_KERNELS)).toBe(expected[i])
   })
 })
 

@@ -12,7 +12,7 @@ export function setRawCsv(value: bool): void {
   raw = value
 }
 
-/** Whether text gets a leading apostrophe. ../../../render/csv.ts has the same rule. */
+/** Whether text gets a leading apostrophe. render/common/csv.ts has the same rule. */
 function needsEscape(from: u32, to: u32): bool {
   if (from == to) return false
   if (load<u8>(from) == 0x27) return true

@@ -1,4 +1,4 @@
-/* Writes a record as a CSV row. ../../../render/txn-csv.ts defines the rows, and tests compare the two. */
+/* Writes a record as a CSV row. render/log/dump.ts defines the rows, and tests compare the two. */
 import { csvQuoted, csvText, csvValue } from './csv-field'
 import { BAD_FIELD_LENGTH, fieldsEnd, fieldPosition, int, bytesLeft, long, openFields, skipAcl, skipValue, readLength, skip } from './fields'
 import { aclArray, digestObject, errorNameAt, filePrefix, opsArray, pathsArray } from './jsonl'

@@ -9,7 +9,7 @@
  * stopKind and the position in stopAt. The checks run in the server's order: length, completeness, end marker,
  * checksum, body.
  *
- * ../plain.ts is the JavaScript equivalent, for runtimes without SIMD and as the reference in tests.
+ * Its oracle is test/helpers/oracles/kernels/log.ts.
  */
 import { bodyKind } from './body'
 import { adler32, endOfNonZero, search } from './scan'

@@ -3,7 +3,7 @@ import { moveTo, position } from './output'
 import { utf8Length } from './utf8'
 
 /**
- * Writes a JSON string's content, escaped as in ../../../render/json.ts. Writes nothing and returns false for invalid
+ * Writes a JSON string's content, escaped as in render/common/json.ts. Writes nothing and returns false for invalid
  * UTF-8.
  */
 export function jsonString(from: u32, to: u32): bool {

@@ -1,5 +1,5 @@
 /*
- * Writes a record as a JSON line (`zkops schema log-dump`). ../../../render/txn-json.ts defines the lines, and tests
+ * Writes a record as a JSON line (`zkops schema log-dump`). render/log/txn-json.ts defines the lines, and tests
  * compare the two. body.ts describes the body layouts.
  */
 import { permissions } from './acl'

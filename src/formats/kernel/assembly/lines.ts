@@ -2,7 +2,7 @@
  * Formats many records per call directly from their bytes, which makes a dump as fast as reading.
  *
  * Only ordinary records are handled here. At a malformed path, an out-of-range time, an unknown type or a line larger
- * than the output buffer, the writer stops and the caller uses the slow, complete implementation (../../../render). It
+ * than the output buffer, the writer stops and the caller uses the slow, complete implementation (render/log/). It
  * also stops at the first record of each new second, whose text the caller supplies.
  */
 import { csvLine } from './csv'

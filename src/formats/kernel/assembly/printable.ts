@@ -29,7 +29,7 @@ export const ANY_WIDTH: u32 = 0xffffffff
 
 /**
  * Escapes text for a terminal and truncates it with an ellipsis to `width` UTF-16 units, like `printable` and
- * `shortened` in ../../../render/style.ts. Returns false for invalid UTF-8.
+ * `shortened` in render/common/style.ts. Returns false for invalid UTF-8.
  */
 export function printable(from: u32, to: u32, width: u32): bool {
   const last = width - 1
@@ -82,7 +82,7 @@ export function printable(from: u32, to: u32, width: u32): bool {
   return true
 }
 
-/** Control, bidirectional and invisible characters; see UNSAFE in ../../../render/style.ts. */
+/** Control, bidirectional and invisible characters; see UNSAFE in render/common/style.ts. */
 function isUnsafe(code: u32): bool {
   if (code < 0xa0) return code < 0x20 || code >= 0x7f
   if (code < 0x200b) return code == 0x61c

@@ -3,7 +3,7 @@
  * multi operations and data bytes. This separate module keeps all its data in the framing kernel's memory, after the
  * maximum extent of the read window.
  *
- * ../../txnlog/tally/plain.ts is the JavaScript equivalent. The counts match the decoder's view: a multi operation
+ * Its oracle is test/helpers/oracles/kernels/tally.ts. The counts match the decoder's view: a multi operation
  * whose body does not match its type is unknown and has no keys.
  */
 import { bodyKindAt } from './body'

@@ -1,5 +1,5 @@
 /*
- * Writes a record as a line of text, followed by the operations of a multi. ../../../render/txn-text.ts defines the
+ * Writes a record as a line of text, followed by the operations of a multi. render/log/txn-text.ts defines the
  * lines, and tests compare the two.
  */
 import { permissions } from './acl'

@@ -1,6 +1,6 @@
 /*
  * A record as TxnLogToolkit of 3.9 prints it (TxnLogToolkit.printTxn, getFormattedTxnStr; generated toString methods).
- * ../../../render/txn-toolkit.ts defines the lines, and tests compare both implementations with the tool.
+ * render/log/txn-toolkit.ts defines the lines, and tests compare both implementations with the tool.
  */
 import { BAD_FIELD_LENGTH, fieldPosition, int, bytesLeft, long, openFields, readLength, skip } from './fields'
 import { javaText } from './java-text'

@@ -11,7 +11,6 @@ import {
   TABLE_AT,
 } from './kernel.ts'
 import { NODE_LINE_FORMAT, type NodeLineStop, type NodeLines } from './lines.ts'
-import { plainSnapshotKernel } from './plain.ts'
 import { USAGE_NUMBERS, type UsageCounter } from './usage.ts'
 import { WASM_BASE64 } from './wasm.ts'
 
@@ -59,15 +58,9 @@ interface Exports
 
 const MIN_INT64 = -(1n << 63n)
 
-/** Returns the SIMD kernel if the runtime supports SIMD, and otherwise the JavaScript kernel. */
+/** Throws `environment.webassembly`. */
 export function createSnapshotKernel(): SnapshotKernel {
-  return createWasmSnapshotKernel() ?? plainSnapshotKernel()
-}
-
-/** Undefined where WebAssembly or its SIMD instructions are missing (`node --jitless`). */
-export function createWasmSnapshotKernel(): SnapshotKernel | undefined {
   const kernel = instantiate<Exports>(WASM_BASE64)
-  if (kernel === undefined) return undefined
   const memory = growingMemory(kernel, { first: FIRST_FREE, tableAt: TABLE_AT, words: ROWS * ROW_WORDS })
   return {
     ...memory,

@@ -4,7 +4,7 @@ import type { UsageCounter } from './usage.ts'
 
 /**
  * Frames snapshot nodes in the kernel's memory. Input is read directly into `bytes()`, so nothing is copied. All
- * positions are indices into that memory. Both implementations give the same results.
+ * positions are indices into that memory.
  */
 export interface SnapshotKernel extends Memory {
   /** Starts a new snapshot. */
@@ -23,8 +23,7 @@ export interface SnapshotKernel extends Memory {
   adler32(at: number, length: number, start: number): number
   /** Covers all znodes since `begin`. */
   summary(): NodeSummary
-  /** Undefined in the plain kernel. */
-  readonly lines: NodeLines | undefined
+  readonly lines: NodeLines
   readonly usage: UsageCounter
 }
 

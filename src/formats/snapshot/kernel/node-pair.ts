@@ -7,7 +7,7 @@
 
 import { INT_BYTES } from '../../jute/sizes.ts'
 import { VECTOR_GAP } from '../../kernel/kernel.ts'
-import { instantiate, type WasmMemory } from '../../kernel/webassembly.ts'
+import { instantiate, noKernelMemory, type WasmMemory } from '../../kernel/webassembly.ts'
 import { AFTER_DATA_BYTES } from '../node.ts'
 import { TABLE_AT } from './kernel.ts'
 import { WASM_BASE64 } from './wasm.ts'
@@ -52,10 +52,11 @@ const TEXTS_AT = OUTPUT_AT + FLUSH_BYTES + MAX_LINE_BYTES
 const RIGHT_AT = TEXTS_AT + TEXTS_BYTES + VECTOR_GAP
 const CACHE_AT = RIGHT_AT + RIGHT_BYTES + VECTOR_GAP
 
-/** Undefined where WebAssembly or its memory is not available. */
-export function createNodePair(cacheBytes: number): NodePair | undefined {
+/** Throws `environment.webassembly`. */
+export function createNodePair(cacheBytes: number): NodePair {
   const kernel = instantiate<Exports>(WASM_BASE64)
-  return kernel?.reserve(CACHE_AT + cacheBytes) ? new NodePair(kernel, cacheBytes) : undefined
+  if (!kernel.reserve(CACHE_AT + cacheBytes)) throw noKernelMemory()
+  return new NodePair(kernel, cacheBytes)
 }
 
 export class NodePair {

@@ -3,7 +3,6 @@
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { errorName, opName } from '../../../formats/txnlog/ops.ts'
-import { plainTally } from '../../../formats/txnlog/tally/plain.ts'
 import {
   type KeyCount,
   type KeyCounts,
@@ -18,10 +17,20 @@ type Lists = Pick<
   'byType' | 'byOp' | 'byPrefix' | 'paths' | 'sessions' | 'errors' | 'failedOps' | 'distinct' | 'maxMissed' | 'exact'
 > & { readonly bytes: number; readonly dataBytes: number }
 
+const NO_KEYS: KeyCounts = { keys: 0, missed: 0, each: () => {}, keyAt: () => new Uint8Array(), missedAt: () => 0 }
+const EMPTY_TALLY: TallyResult = {
+  types: [],
+  dataBytes: 0,
+  paths: NO_KEYS,
+  prefixes: NO_KEYS,
+  sessions: NO_KEYS,
+  errors: NO_KEYS,
+  failedOps: NO_KEYS,
+}
+
 /** Builds the result's lists, limiting the long ones to `top` rows. `tally` is undefined if there are no records. */
 export function listsOf(tally: TallyResult | undefined, top: number): Lists {
-  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } =
-    tally ?? plainTally({ bounds: null, depth: 1 }).result()
+  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } = tally ?? EMPTY_TALLY
   const distinctCount = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)
   return {
     bytes: types.reduce((sum, { bytes }) => sum + bytes, 0),

@@ -63,7 +63,7 @@ const LETTER_Z = 0x7a
 export class NodeComparison {
   private readonly options: CompareOptions
   private readonly reportedBits: number
-  private readonly fast: FastComparison | undefined
+  private readonly fast: FastComparison
   private aclComparer: ReturnType<typeof sameAcls> | undefined
   private readonly counts = { added: 0, removed: 0, changed: 0 }
   private readonly countsByField = [0, 0, 0, 0, 0]
@@ -85,7 +85,7 @@ export class NodeComparison {
   constructor(options: CompareOptions) {
     const { left, onPair } = options
     this.options = options
-    this.fast = left.pair === undefined ? undefined : new FastComparison(left, left.pair, onPair)
+    this.fast = new FastComparison(left, onPair)
     this.reportedBits = options.stat ? DATA | ACL | OWNER | VERSION | OTHER : DATA | ACL | OWNER | VERSION
   }
 
@@ -96,12 +96,12 @@ export class NodeComparison {
     const { left, onChange } = this.options
     this.aclComparer ??= sameAcls(left.acls, acls)
     this.right = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    fast?.startBatch(batch)
+    fast.startBatch(batch)
     for (let row = 0; row < count; row++) {
-      let changedBits = fast === undefined ? DECLINED : fast.compare(batch, row)
+      let changedBits = fast.compare(batch, row)
       const isFast = changedBits !== DECLINED
       if (!isFast) changedBits = this.compare(batch, row)
-      const entry = isFast ? fast!.entry : this.entry
+      const entry = isFast ? fast.entry : this.entry
       if (changedBits === ADDED) {
         this.counts.added++
       } else {
@@ -113,7 +113,7 @@ export class NodeComparison {
       }
       if (onChange === undefined) continue
       // The fast path reports a change without decoding it if it can. An added znode has no changed fields.
-      const isReported = isFast && fast!.report(changedBits === ADDED ? 0 : changedBits)
+      const isReported = isFast && fast.report(changedBits === ADDED ? 0 : changedBits)
       if (!isReported) onChange(this.changeOf(batch, row, entry, changedBits))
     }
   }
@@ -152,7 +152,7 @@ export class NodeComparison {
         throw duplicateNodeError(leftFile, left.node(offset).path, offset)
       }
       this.counts.removed++
-      if (onChange === undefined || this.fast?.reportRemoved(offset)) continue
+      if (onChange === undefined || this.fast.reportRemoved(offset)) continue
       const before = { node: left.node(offset), acls: left.acls }
       onChange({ change: 'removed', path: before.node.path, fields: [], before, after: null })
     }

@@ -35,9 +35,9 @@ export class FastComparison {
   private batchEnd = 0
   private fields = 0
 
-  constructor(left: LeftSide, pair: NodePair, onPair: OnPair | undefined) {
+  constructor(left: LeftSide, onPair: OnPair | undefined) {
     this.left = left
-    this.pair = pair
+    this.pair = left.pair
     this.onPair = onPair
     this.acls = left.acls
   }

@@ -23,11 +23,8 @@ export interface LeftSide {
   bytes(offset: number, length: number): Buffer
   /** Reads the node at `offset`. Its fields are views that are valid until the next call. */
   node(offset: number): SnapshotNode
-  /**
-   * The WebAssembly kernel that compares two nodes. Undefined without WebAssembly, and `select` must not be called
-   * then.
-   */
-  readonly pair: NodePair | undefined
+  /** The kernel that compares two nodes. */
+  readonly pair: NodePair
   /** Loads the node at `offset` as the left side of `pair`, until the next read. Returns false if it is too large. */
   select(offset: number): boolean
   close(): Promise<void>
@@ -52,7 +49,7 @@ export async function openLeftSide(snapshot: ReadableSnapshot, options: ReadSnap
   try {
     // The file is opened first, so it stays readable if it is deleted after indexing.
     const pair = createNodePair(CACHE_BYTES)
-    cachedFile = await openCached(copy?.file ?? file, pair?.cache)
+    cachedFile = await openCached(copy?.file ?? file, pair.cache)
     const { index, acls } = await indexNodes(snapshot, copy, options)
     const fileStart = copy?.startOffset() ?? 0
     return { index, acls, pair, ...nodeReader(cachedFile, fileStart, file, pair), close }
@@ -89,10 +86,10 @@ function nodeReader(
   cachedFile: CachedFile,
   fileStart: number,
   file: string,
-  pair: NodePair | undefined,
+  pair: NodePair,
 ): Pick<LeftSide, 'bytes' | 'node' | 'select'> {
   const tryLoad = (offset: number, length: number): boolean =>
-    pair!.setLeft(cachedFile.locate(offset - fileStart, length), cachedFile.end())
+    pair.setLeft(cachedFile.locate(offset - fileStart, length), cachedFile.end())
   return {
     // The size of the record is unknown, so ever larger reads are tried until it fits.
     select: (offset) => tryLoad(offset, 1) || tryLoad(offset, LARGE_NODE_BYTES) || tryLoad(offset, MAX_RECORD_BYTES),

@@ -5,7 +5,7 @@
  *
  *   memory => static data, table of records, read buffer, heap (rows, lists, tables)
  *
- * ../plain-tree.ts is the JavaScript equivalent, for runtimes without SIMD and as a reference in tests.
+ * Its oracle is test/helpers/oracles/kernels/tree.ts.
  */
 import { makeCrcTables } from '../../../formats/kernel/assembly/crc32'
 import { frame, oddStep, stopAt, stopKind } from '../../../formats/kernel/assembly/index'

@@ -11,7 +11,7 @@
  * 64-bit path hash. Znodes are in depth-first order, so the parent must be the previous znode or one of its ancestors,
  * and only the previous path is examined.
  *
- * ../plain.ts is the JavaScript equivalent, for runtimes without SIMD and as the reference in tests.
+ * Its oracle is test/helpers/oracles/kernels/snapshot.ts.
  */
 import { isConfig, isSystem } from '../../../kernel/assembly/system-paths'
 import { adler32 } from '../../../kernel/assembly/scan'
@@ -222,7 +222,7 @@ function findSlashes(path: u32, length: u32): void {
   lastSlash = last
 }
 
-/** Hashes eight bytes per step. ../path-hash.ts is the JavaScript equivalent. */
+/** Hashes eight bytes per step. */
 function hash(path: u32, length: u32, to: u32): void {
   let hash: u64 = 0x9e3779b97f4a7c15 ^ <u64>length
   let at = path

@@ -1,6 +1,6 @@
 /*
  * Formats many znodes per call as JSON (`zkops schema snapshot-dump`), CSV or text.
- * ../../../../render/snapshot-{json,csv,text}.ts define the lines, and tests compare the two implementations.
+ * render/snapshot/dump-{jsonl,csv,text}.ts define the lines, and tests compare the two implementations.
  *
  * Only ordinary znodes are handled here. At a malformed path, an out-of-range time or a line larger than the output
  * buffer, the writer stops and the caller uses the slow, complete implementation. It also stops at an ACL reference

@@ -1,4 +1,4 @@
-import { SLASH } from '../node.ts'
+import { SLASH } from '../../../../src/formats/snapshot/node.ts'
 
 const SEED = 0x9e3779b97f4a7c15n
 /** The multipliers of MurmurHash3's 64-bit finalizer. */

@@ -1,14 +1,14 @@
-/* The tally in plain JavaScript, for runtimes without SIMD and as the reference in tests. */
+/* The tally in plain JavaScript, as the oracle of the WebAssembly tally. */
 
-import { INT_BYTES, LONG_BYTES } from '../../jute/sizes.ts'
-import { SLASH } from '../../snapshot/node.ts'
-import { txnAt } from '../decode.ts'
-import { writtenPaths } from '../filter.ts'
-import { FIELD, isRecordType, OP } from '../ops.ts'
-import { type RecordBatch, recordBytes } from '../scan.ts'
-import type { SubTxn, TxnBody } from '../types.ts'
-import { plainCounter } from './plain-counter.ts'
-import type { Tally, TallyOptions } from './tally.ts'
+import { INT_BYTES, LONG_BYTES } from '../../../../src/formats/jute/sizes.ts'
+import { SLASH } from '../../../../src/formats/snapshot/node.ts'
+import { txnAt } from '../../../../src/formats/txnlog/decode.ts'
+import { writtenPaths } from '../../../../src/formats/txnlog/filter.ts'
+import { FIELD, isRecordType, OP } from '../../../../src/formats/txnlog/ops.ts'
+import { type RecordBatch, recordBytes } from '../../../../src/formats/txnlog/scan.ts'
+import type { Tally, TallyOptions } from '../../../../src/formats/txnlog/tally/tally.ts'
+import type { SubTxn, TxnBody } from '../../../../src/formats/txnlog/types.ts'
+import { plainCounter } from './tally-counter.ts'
 
 export function plainTally({ bounds, depth }: TallyOptions): Tally {
   const types = new Map<number | null, { count: number; bytes: number; ops: number }>()

@@ -1,14 +1,14 @@
 /* The JavaScript equivalent of assembly/apply.ts, for decoded transactions: DataTree.processTxn and its callees. */
 
-import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
-import { CONTAINER_OWNER } from '../../formats/snapshot/node.ts'
-import { OP } from '../../formats/txnlog/ops.ts'
-import { encodeAcls } from '../../formats/txnlog/txn/acl.ts'
-import type { AclList, MultiTxn, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
-import { RULE } from '../rules.ts'
-import type { PlainAcls } from './plain-acls.ts'
-import type { PlainNode, PlainNodes } from './plain-nodes.ts'
-import type { ValueLocation } from './tree-kernel.ts'
+import { OPEN_ACL_REF } from '../../../../src/formats/snapshot/acls.ts'
+import { CONTAINER_OWNER } from '../../../../src/formats/snapshot/node.ts'
+import { OP } from '../../../../src/formats/txnlog/ops.ts'
+import { encodeAcls } from '../../../../src/formats/txnlog/txn/acl.ts'
+import type { AclList, MultiTxn, Text, Txn, TxnBody, TxnHeader } from '../../../../src/formats/txnlog/types.ts'
+import type { ValueLocation } from '../../../../src/tree/kernel/tree-kernel.ts'
+import { RULE } from '../../../../src/tree/rules.ts'
+import type { PlainAcls } from './tree-acls.ts'
+import type { PlainNode, PlainNodes } from './tree-nodes.ts'
 
 type Outcome = 'ok' | 'noNode' | 'nodeExists' | 'unreadable'
 type Locate = (data: Uint8Array) => ValueLocation
@@ -59,7 +59,6 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     nodes.changed(node)
   }
 
-  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: Mirrors DataTree.createNode branch by branch, with one rule for each difference between releases.
   function create(type: number, body: CreateFields, owner: bigint): Outcome {
     const { data, acl } = body
     const path = pathOf(body.path)

@@ -3,11 +3,11 @@
  * later zxid, which is `awaited` until the replay reaches that zxid.
  */
 
-import { DIGEST_VERSION } from '../../formats/txnlog/ops.ts'
-import type { TxnDigest, TxnHeader } from '../../formats/txnlog/types.ts'
-import { maxOf } from '../../support/bigint.ts'
-import type { PlainNodes } from './plain-nodes.ts'
-import { REPLAY, type ReplayStart } from './tree-kernel.ts'
+import { DIGEST_VERSION } from '../../../../src/formats/txnlog/ops.ts'
+import type { TxnDigest, TxnHeader } from '../../../../src/formats/txnlog/types.ts'
+import { maxOf } from '../../../../src/support/bigint.ts'
+import { REPLAY, type ReplayStart } from '../../../../src/tree/kernel/tree-kernel.ts'
+import type { PlainNodes } from './tree-nodes.ts'
 
 type PlainReplay = ReturnType<typeof replayState>
 

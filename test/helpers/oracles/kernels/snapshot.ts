@@ -1,10 +1,8 @@
-/* The snapshot kernel in JavaScript. It is used where WebAssembly SIMD is missing, and as a test reference. */
+/* The snapshot kernel in JavaScript. It is the oracle of the WebAssembly kernel. */
 
 import { crc32 } from 'node:zlib'
-import { adler32 } from '../../checksum/adler32.ts'
-import { INT_BYTES, NULL_LENGTH } from '../../jute/sizes.ts'
-import { PlainMemory } from '../../kernel/plain-memory.ts'
-import { AFTER_DATA_BYTES, SLASH, STAT, statInDigestOrder } from '../node.ts'
+import { adler32 } from '../../../../src/formats/checksum/adler32.ts'
+import { INT_BYTES, NULL_LENGTH } from '../../../../src/formats/jute/sizes.ts'
 import {
   DEPTH_SHIFT,
   FIRST_FREE,
@@ -16,9 +14,11 @@ import {
   ROW_WORDS,
   ROWS,
   type SnapshotKernel,
-} from './kernel.ts'
+} from '../../../../src/formats/snapshot/kernel/kernel.ts'
+import { USAGE_NUMBERS } from '../../../../src/formats/snapshot/kernel/usage.ts'
+import { AFTER_DATA_BYTES, SLASH, STAT, statInDigestOrder } from '../../../../src/formats/snapshot/node.ts'
+import { PlainMemory } from './memory.ts'
 import { pathHash } from './path-hash.ts'
-import { USAGE_NUMBERS } from './usage.ts'
 
 const QUESTION_MARK = 0x3f
 const SYSTEM_PREFIX = Buffer.from('/zookeeper/')

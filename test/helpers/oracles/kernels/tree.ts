@@ -1,25 +1,33 @@
 /*
  * The tree in plain JavaScript, structured as in the server: a map of paths, and a set of children in each node. It is
- * the fallback for runtimes without WebAssembly SIMD, and the reference in tests. assembly/ is the fast implementation.
+ * the oracle of src/tree/kernel/assembly/.
  */
 
-import { INT_BYTES } from '../../formats/jute/sizes.ts'
-import { FIRST_FREE, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
-import { plainKernel } from '../../formats/kernel/plain.ts'
-import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
-import { AFTER_DATA_BYTES, STAT } from '../../formats/snapshot/node.ts'
-import { DIGEST_BYTES, decodeTxn } from '../../formats/txnlog/decode.ts'
-import { OP, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from '../../formats/txnlog/ops.ts'
-import type { Txn, TxnDigest } from '../../formats/txnlog/types.ts'
-import { maxOf } from '../../support/bigint.ts'
-import { ZkopsError } from '../../support/errors.ts'
-import { RULE } from '../rules.ts'
-import { plainAcls } from './plain-acls.ts'
-import { plainApply } from './plain-apply.ts'
-import { type FramedNode, frameNode, latin1, pathStop } from './plain-load.ts'
-import { type PlainNode, plainNodes, statBytesOf } from './plain-nodes.ts'
-import { compareDigest, countApplied, replayState } from './plain-replay.ts'
-import { type Charset, NO_ROW, REPLAY, readStatAt, type TreeKernel, type ValueLocation } from './tree-kernel.ts'
+import { INT_BYTES } from '../../../../src/formats/jute/sizes.ts'
+import { FIRST_FREE, TABLE_ROWS } from '../../../../src/formats/kernel/kernel.ts'
+import { OPEN_ACL_REF } from '../../../../src/formats/snapshot/acls.ts'
+import { AFTER_DATA_BYTES, STAT } from '../../../../src/formats/snapshot/node.ts'
+import { DIGEST_BYTES, decodeTxn } from '../../../../src/formats/txnlog/decode.ts'
+import { OP, RECORD_HEAD_BYTES, TXN_HEADER_BYTES } from '../../../../src/formats/txnlog/ops.ts'
+import type { Txn, TxnDigest } from '../../../../src/formats/txnlog/types.ts'
+import { maxOf } from '../../../../src/support/bigint.ts'
+import { ZkopsError } from '../../../../src/support/errors.ts'
+import {
+  type Charset,
+  NO_ROW,
+  REPLAY,
+  readStatAt,
+  statBytesOf,
+  type TreeKernel,
+  type ValueLocation,
+} from '../../../../src/tree/kernel/tree-kernel.ts'
+import { RULE } from '../../../../src/tree/rules.ts'
+import { plainKernel } from './log.ts'
+import { plainAcls } from './tree-acls.ts'
+import { plainApply } from './tree-apply.ts'
+import { type FramedNode, frameNode, latin1, pathStop } from './tree-load.ts'
+import { type PlainNode, plainNodes } from './tree-nodes.ts'
+import { compareDigest, countApplied, replayState } from './tree-replay.ts'
 
 export function createPlainTree(): TreeKernel {
   const log = plainKernel()

@@ -3,10 +3,10 @@
  * the end of the znodes, the end of the buffered bytes, or damage.
  */
 
-import { INT_BYTES } from '../../formats/jute/sizes.ts'
-import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
-import type { PlainNodes } from './plain-nodes.ts'
-import { LOAD, type TreeKernel } from './tree-kernel.ts'
+import { INT_BYTES } from '../../../../src/formats/jute/sizes.ts'
+import { AFTER_DATA_BYTES } from '../../../../src/formats/snapshot/node.ts'
+import { LOAD, type TreeKernel } from '../../../../src/tree/kernel/tree-kernel.ts'
+import type { PlainNodes } from './tree-nodes.ts'
 
 type LoadStop = ReturnType<TreeKernel['loadNodes']>
 

@@ -1,12 +1,19 @@
-/* The transaction log kernel in JavaScript. It is used where WebAssembly SIMD is missing, and as a test reference. */
+/* The transaction log kernel in JavaScript. It is the oracle of the WebAssembly kernel. */
 
-import { adler32 } from '../checksum/adler32.ts'
-import { INT_BYTES } from '../jute/sizes.ts'
-import { END_MARK, FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD, TXN_HEADER_BYTES } from '../txnlog/ops.ts'
-import { bodyStop } from './body.ts'
-import { FIRST_FREE, type Kernel, TABLE_ROWS } from './kernel.ts'
-import { PlainMemory } from './plain-memory.ts'
-import { STOP, type StopKind } from './stop.ts'
+import { adler32 } from '../../../../src/formats/checksum/adler32.ts'
+import { INT_BYTES } from '../../../../src/formats/jute/sizes.ts'
+import { bodyStop } from '../../../../src/formats/kernel/body.ts'
+import { findBytes } from '../../../../src/formats/kernel/find-bytes.ts'
+import { FIRST_FREE, type Kernel, TABLE_ROWS } from '../../../../src/formats/kernel/kernel.ts'
+import { STOP, type StopKind } from '../../../../src/formats/kernel/stop.ts'
+import {
+  END_MARK,
+  FIELD,
+  RECORD_HEAD_BYTES,
+  RECORD_OVERHEAD,
+  TXN_HEADER_BYTES,
+} from '../../../../src/formats/txnlog/ops.ts'
+import { PlainMemory } from './memory.ts'
 
 export function plainKernel(): Kernel {
   const memory = new PlainMemory(FIRST_FREE)
@@ -102,10 +109,4 @@ function firstIrregularStep(view: DataView, table: Uint32Array, row: number, cou
     current++
   }
   return Math.min(current, count)
-}
-
-/** The position of the first occurrence of `needle` in [from, to), or `to`. The needle may have any length. */
-export function findBytes(bytes: Uint8Array, from: number, to: number, needle: Uint8Array): number {
-  const at = Buffer.from(bytes.buffer, bytes.byteOffset + from, to - from).indexOf(needle)
-  return at === -1 ? to : from + at
 }

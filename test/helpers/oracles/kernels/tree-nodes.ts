@@ -1,6 +1,13 @@
 import { crc32 } from 'node:zlib'
-import { DIGEST_STAT, type NodeKind, nodeKind, STAT, STAT_BYTES } from '../../formats/snapshot/node.ts'
-import { CHARSET, type Charset, type Stat, type TreeCounts, type ValueLocation } from './tree-kernel.ts'
+import { DIGEST_STAT, type NodeKind, nodeKind } from '../../../../src/formats/snapshot/node.ts'
+import {
+  CHARSET,
+  type Charset,
+  type Stat,
+  statBytesOf,
+  type TreeCounts,
+  type ValueLocation,
+} from '../../../../src/tree/kernel/tree-kernel.ts'
 
 /** A znode. Strings hold one byte per character. */
 export interface PlainNode {
@@ -131,22 +138,4 @@ function encodePath(path: string, charset: Charset): Uint8Array {
     Array.from(bytes.toString('utf8'), (character) => (character <= highestCharacter ? character : '?')).join(''),
     'latin1',
   )
-}
-
-/** The 60 bytes of a stat, in the digest's order or the file's. */
-export function statBytesOf(stat: Stat, field: typeof STAT | typeof DIGEST_STAT = STAT): Uint8Array {
-  // The offsets in STAT count from the ACL reference.
-  const origin = field.czxid
-  const bytes = new Uint8Array(STAT_BYTES)
-  const view = new DataView(bytes.buffer)
-  view.setBigInt64(field.czxid - origin, stat.czxid)
-  view.setBigInt64(field.mzxid - origin, stat.mzxid)
-  view.setBigInt64(field.pzxid - origin, stat.pzxid)
-  view.setBigInt64(field.ctime - origin, stat.ctime)
-  view.setBigInt64(field.mtime - origin, stat.mtime)
-  view.setInt32(field.version - origin, stat.version)
-  view.setInt32(field.cversion - origin, stat.cversion)
-  view.setInt32(field.aversion - origin, stat.aversion)
-  view.setBigInt64(field.ephemeralOwner - origin, stat.ephemeralOwner)
-  return bytes
 }

@@ -1,6 +1,6 @@
 /* Counts keys in bounded memory. When it is full, the rarer half of the keys is dropped. */
 
-import { COUNTER_ENTRY, type KeyCounts } from './tally.ts'
+import { COUNTER_ENTRY, type KeyCounts } from '../../../../src/formats/txnlog/tally/tally.ts'
 
 function keyOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')

@@ -1,4 +1,4 @@
-import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
+import { OPEN_ACL_REF } from '../../../../src/formats/snapshot/acls.ts'
 
 /** Mirrors ReferenceCountedACLCache and its three maps. An ACL is represented by its bytes as a string. */
 export interface PlainAcls {
