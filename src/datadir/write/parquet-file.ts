@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import type { ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
+import type { ParquetOutput } from '../../formats/parquet/types.ts'
 import { syncDirectory, writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
