@@ -1,8 +1,9 @@
 /* The read-only checks before pods are held or released. A held pod sleeps instead of running its server. */
 
-import { DELETED_CLAIM_REMEDY, deletedClaimOf } from '../../net/platform/pod-claims.ts'
+import { deletedClaimOf } from '../../net/platform/pod-claims.ts'
 import { controllerRefusal } from '../../net/platform/pod-controllers.ts'
 import { holdSteps, podNamesOf } from '../../net/platform/pod-hold.ts'
+import { DELETED_CLAIM_REMEDY } from '../../net/platform/pod-needs.ts'
 import type { HoldGoal } from '../../net/platform/pod-plan.ts'
 import { objectsFrom, type PodSet, type SetPod } from '../../net/platform/pod-set.ts'
 import { type Refusal, refusal } from '../../support/change.ts'

@@ -22,6 +22,7 @@ export const QUESTIONS = {
   access: 'the server can read its configuration',
   launcher: 'the next start has the same JVM flags',
   start: 'the server starts again',
+  pod: 'the pod has its ConfigMaps, Secrets and claims',
   'data-directory': 'the data directory has its data',
   'data-files': 'the release accepts the data directory',
   replay: 'a start replays the whole transaction log',

@@ -30,6 +30,7 @@ import { judgeDisks } from './disks.ts'
 import { bootTrialRisk, heapFits, type RiskVerdict, startsAtBoot, volumesLast } from './host-risks.ts'
 import { judgeLauncher, type LauncherEvidence } from './launcher.ts'
 import { judgeMembership } from './membership.ts'
+import { judgePodStart } from './pod.ts'
 import { judgeStart } from './proof.ts'
 import { judgeAccess } from './start-files.ts'
 
@@ -81,6 +82,7 @@ export function judgeMember(
     ...checkConfiguration(member),
     ...checkData(member, target),
     ...checkMembershipStorage(member),
+    ...(evidence.pod ? [['pod', judgePodStart(evidence.id, evidence.pod)] as const] : []),
     ['start', ifStartKnown(next, (start) => judgeStart(evidence, start))] as const,
     ...checkHost(member),
   ]

@@ -11,7 +11,7 @@ import type { MemberResponse } from '../../net/observe/model.ts'
 import { isFileOfFlags, type LauncherEvidence, nextFlagChanges } from './launcher.ts'
 
 export interface PendingChange {
-  /** @description heap, flag, Java, release, or the key of a setting. */
+  /** @description heap, flag, Java, release, revision (of a StatefulSet), or the key of a setting. */
   readonly subject: string
   /** @description Null if it is not set. */
   readonly running: string | null
@@ -24,12 +24,13 @@ const SERVER_JAR = /\/zookeeper-(\d+\.\d+\.\d+)\.jar/
 export const nextVersionOf = ({ nextCommand }: StartProbes): string | undefined =>
   isObstacle(nextCommand) ? undefined : SERVER_JAR.exec(nextCommand?.flags.join(' ') ?? '')?.[1]
 
-/** The changes of the heap, the other flags, Java and the release. */
+/** The changes of the heap, the other flags, Java and the release, or of a pod's revision. */
 export function pendingLaunch(
   evidence: LauncherEvidence & { readonly answer: MemberResponse | null },
   next: NextStart,
 ): readonly PendingChange[] {
-  const { nextCommand, answer } = evidence
+  const { nextCommand, answer, pod } = evidence
+  if (pod?.revision) return [{ subject: 'revision', running: pod.revision.running, next: pod.revision.next }]
   if (nextCommand === undefined || isObstacle(nextCommand)) return []
   const versions = [
     { subject: 'Java', running: next.survey.process?.javaVersion, next: nextCommand.javaVersion },

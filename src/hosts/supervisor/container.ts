@@ -3,11 +3,13 @@
 import type { Container } from '../../net/platform/container.ts'
 import { logsCommand } from '../../net/platform/container-logs.ts'
 import type { InspectedContainer } from '../../net/platform/container-state.ts'
-import { DELETED_CLAIM_REMEDY, deletedClaimOf } from '../../net/platform/pod-claims.ts'
+import { deletedClaimOf } from '../../net/platform/pod-claims.ts'
+import { DELETED_CLAIM_REMEDY } from '../../net/platform/pod-needs.ts'
 import { podHold } from '../../net/platform/pod-set.ts'
 import { HELD_PREDICATE, heldRemedy } from '../../net/platform/pod-state.ts'
 import { inspect, isStopped } from '../../net/platform/stopped.ts'
 import { nullUnlessFatal } from '../../support/errors.ts'
+import { probePod } from '../trial/examine.ts'
 import { derivedAction, type HostRoute, wrapped } from './command.ts'
 import { type Actions, type ServiceState, type Sighting, type Supervisor, UNOBSERVED } from './model.ts'
 import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
@@ -41,6 +43,7 @@ export async function containerSupervisor(
     doubt: derived.doubt,
     doubtRemedy: derived.doubtRemedy,
     sighting,
+    probeStart: (_survey, options) => probePod(executor, options.signal),
   }
 }
 

@@ -1,5 +1,10 @@
 /* Gathers the evidence about a running server's next start that a survey does not have. */
 
+import { runWithin } from '../../net/platform/ask.ts'
+import { containerOf } from '../../net/platform/container.ts'
+import { type PodStart, readPodStart } from '../../net/platform/pod-start.ts'
+import type { Executor } from '../../net/remote/command.ts'
+import { scriptTimeoutMs } from '../../net/remote/time-limit.ts'
 import { rethrowIfFatal } from '../../support/errors.ts'
 import { flagChanges } from '../launcher/flag-changes.ts'
 import { isObstacle, NO_EDITS, type Obstacle, type Texts } from '../launcher/launcher.ts'
@@ -19,6 +24,8 @@ export interface StartProbes {
   readonly bootTrial?: Trial | undefined
   /** systemd has not loaded the present files of the unit, so the trial has not used them. */
   readonly needsReload?: boolean | undefined
+  /** Present for a pod. */
+  readonly pod?: PodStart | undefined
 }
 
 export interface ProbeOptions {
@@ -53,6 +60,12 @@ export async function probeStart(survey: Survey, subject: Subject, options: Prob
     const why = (error as Error).message
     return { nextCommand: why, trial: { result: 'unknown', why } }
   }
+}
+
+/** Empty unless `exec` enters a pod. */
+export async function probePod(executor: Executor, signal: AbortSignal): Promise<StartProbes> {
+  const pod = await readPodStart(containerOf(executor), runWithin({ timeoutMs: scriptTimeoutMs(), signal }))
+  return pod === undefined ? {} : { pod }
 }
 
 const WITH_INSTALLATION = { withInstallation: true }

@@ -10,7 +10,16 @@ import type { Executor, MemberCommand } from '../remote/command.ts'
 import { type Container, containerOf } from './container.ts'
 import { type InspectedContainer, judgeContainer, judgeMissingContainer } from './container-state.ts'
 import type { PlatformState } from './model.ts'
-import { heldRemedy, judgeForbidden, judgeMissingPod, judgePod, podText } from './pod-state.ts'
+import {
+  forbiddenText,
+  heldRemedy,
+  judgeForbidden,
+  judgeMissingPod,
+  judgePod,
+  podText,
+  silentNodeState,
+} from './pod-state.ts'
+import { type Get, readTroubles } from './pod-troubles.ts'
 
 /** The state, or the error of the query. */
 type Reply = PlatformState | string
@@ -22,6 +31,9 @@ const MAX_BYTES = 4 << 20
 const CONTAINER_ID = /^[0-9a-f]{12,64}(?=\r?$)/gm
 const JSON_START = /^(?:\[\s*)?\{/m
 const UNREADABLE = 'the output is not a JSON object'
+
+/** The API server could not reach the kubelet for an exec. */
+const KUBELET_FAILURE = /error dialing backend|error sending request|:10250\b/
 
 const replies = new Map<string, Promise<Reply>>()
 
@@ -44,11 +56,12 @@ export async function askPlatform(
 ): Promise<PlatformState | undefined> {
   const container = attemptUnless(ZkopsError, () => containerOf(executor))
   if (container === undefined) return undefined
-  const key = JSON.stringify([container.command(container.name), container.options, execError === undefined])
+  const isKubeletSilent = KUBELET_FAILURE.test(execError ?? '')
+  const key = JSON.stringify([container.command(container.name), container.options, !execError, isKubeletSilent])
   if (!replies.has(key)) {
     const query = container.platform === 'kubernetes' ? queryPod : queryContainer
     const forget = (): unknown => setTimeout(() => replies.delete(key), CACHE_MS).unref()
-    replies.set(key, query(container, runWithin(limits)).catch(String).finally(forget))
+    replies.set(key, query(container, runWithin(limits), isKubeletSilent).catch(String).finally(forget))
   }
   const reply = await replies.get(key)!
   limits.signal.throwIfAborted()
@@ -73,20 +86,35 @@ function unexplainedFailure(reason: string, check: string, container: Container)
   return judgeForbidden(reason, container) ?? { state: 'unknown', reason, remedy: `Check that ${check}: ${list}` }
 }
 
-async function queryPod(container: Container, run: Run): Promise<Reply> {
+async function queryPod(container: Container, run: Run, isKubeletSilent: boolean): Promise<Reply> {
   const { name, command } = container
   if (name.includes('/')) return `${name} is not a pod`
   const get = (...args: readonly string[]): Promise<Output> => run(command(...args, '-o', 'json'))
   const [pod, config] = await Promise.all([get('get', 'pod', name), get('config', 'view', '--minify')])
   const object = objectIn(pod)
   const subject = podText(container, objectIn(config))
-  if (object !== undefined) return judgePod(object, container, subject)
+  if (object !== undefined) {
+    if (isKubeletSilent) return silentNodeState(object, container, subject)
+    const troubles = await readTroubles([object], getter(command, run))
+    return judgePod(object, container, subject, Date.now(), troubles.get(object))
+  }
   if (!pod.problem?.includes('(NotFound)')) return pod.problem ?? UNREADABLE
   // A pod such as zk-2 would belong to the StatefulSet zk.
   const owner = /^(.+)-\d+$/.exec(name)?.[1]
   const statefulSet = owner === undefined ? undefined : objectIn(await get('get', 'statefulset', owner))
   return judgeMissingPod(statefulSet, container, subject)
 }
+
+/** Objects that do not exist are left out. */
+export const getter =
+  (kubectl: Container['command'], run: Run): Get =>
+  async <T extends object>(...args: readonly string[]) => {
+    const output = await run(kubectl('get', ...args, '--ignore-not-found', '-o', 'json'))
+    if (output.problem !== undefined) return forbiddenText(output.problem) ?? output.problem
+    const object: { readonly items?: readonly T[] } | undefined = objectIn(output)
+    if (object === undefined) return output.text.includes('{') ? UNREADABLE : []
+    return object.items ?? [object as T]
+  }
 
 async function queryContainer(container: Container, run: Run): Promise<Reply> {
   const inspection = await inspectContainer(container, run)

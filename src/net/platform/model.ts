@@ -22,6 +22,8 @@ export const SLEEP = ['sleep', '2147483647']
 
 export const REPAIR_A_POD = 'zkops help repair-a-pod'
 export const MEMORY_LIMIT_REMEDY = 'Raise the memory limit of the container, or lower the heap.'
+export const POD_READ_PERMISSIONS =
+  'allow get on pods, statefulsets, configmaps, secrets and persistentvolumeclaims, and list on endpointslices and events'
 export const POD_PERMISSIONS =
   'Get access in this namespace: get on pods and pods/log, and create and get on pods/exec.'
 

@@ -12,6 +12,7 @@ import { type Container, containerOf } from './container.ts'
 import type { Pod, StatefulSet } from './kubernetes-objects.ts'
 import { SLEEP } from './model.ts'
 import { containerName } from './pod-state.ts'
+import { isReady } from './pod-troubles.ts'
 import { containerIn, type DataPaths, keepsData } from './pod-volumes.ts'
 
 /** Followed by the name of a held pod. The value is the original update strategy. */
@@ -160,7 +161,6 @@ export function podSetOf(access: SetAccess, set: StatefulSet, objects: readonly 
   const templateSleeps = commandIn(set.spec?.template, access.container) === SLEEP.join(' ')
   const pods = podNames(access.name, set).map((name): SetPod => {
     const object = objects.find(({ metadata }) => metadata?.name === name && metadata.deletionTimestamp === undefined)
-    const conditions = object?.status?.conditions ?? []
     const isAsleep = sleeps(object, access.container)
     const { hasStarted, hasExitedRecently } = runHistoryOf(object, access.container, nowMs)
     const isRecorded = HELD + name in annotations
@@ -170,7 +170,7 @@ export function podSetOf(access: SetAccess, set: StatefulSet, objects: readonly 
       name,
       object,
       sleeps: isAsleep,
-      isReady: conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
+      isReady: object !== undefined && isReady(object),
       hasStarted,
       keepsCrashing: !isAsleep && hasExitedRecently,
       isRecorded,

@@ -5,6 +5,7 @@ import type { Container } from './container.ts'
 import { logsCommand } from './container-logs.ts'
 import type { Cause, ContainerStatus, KubeConfig, Pod, StatefulSet, Termination } from './kubernetes-objects.ts'
 import { detailsText, MEMORY_LIMIT_REMEDY, type PlatformState, POD_PERMISSIONS, REPAIR_A_POD, SLEEP } from './model.ts'
+import { conditionOf, type PodTrouble, withWarning } from './pod-troubles.ts'
 
 export const DEFAULT_CONTAINER = 'kubectl.kubernetes.io/default-container'
 
@@ -46,13 +47,52 @@ interface PodVerdict {
 const describeCommand = ({ command, name }: Container): string => command('describe', 'pod', name).text
 
 /** `subject` is the result of `podText`. */
-export function judgePod(pod: Pod, container: Container, subject: string, nowMs: number = Date.now()): PlatformState {
+export function judgePod(
+  pod: Pod,
+  container: Container,
+  subject: string,
+  nowMs: number = Date.now(),
+  trouble: PodTrouble = {},
+): PlatformState {
+  // The containers of a node that has lost the API server keep running, whatever their last status was.
+  if (isOnSilentNode(pod, trouble)) return silentNodeState(pod, container, subject)
   const { state, predicate, remedy } = wholePodVerdict(pod, container) ?? containerVerdict(pod, container, nowMs)
   return {
     state,
     ...(state !== 'unknown' && keepsCrashing(pod, container, nowMs) && { isCrashLoop: true }),
-    reason: `${subject} ${predicate}`,
+    reason: withWarning(`${subject} ${predicate}`, trouble),
     remedy: remedy ?? `For the events of the pod, run: ${describeCommand(container)}`,
+  }
+}
+
+const isOnSilentNode = ({ status }: Pod, { isNodeSilent = false }: PodTrouble): boolean =>
+  isNodeSilent || status?.phase === 'Unknown' || status?.reason === 'NodeLost'
+
+const nodeRemedy = ({ spec }: Pod, { command }: Container): string =>
+  `Check the node and its kubelet: ${command('describe', 'node', spec?.nodeName ?? '').text}`
+
+export function silentNodeState(pod: Pod, container: Container, subject: string): PlatformState {
+  return {
+    state: 'unknown',
+    reason: `${subject} is on node ${pod.spec?.nodeName}, whose kubelet does not respond; the server may still run`,
+    remedy: nodeRemedy(pod, container),
+  }
+}
+
+/** Explains why the pod of a server that works is not ready. */
+export function unreadyState(
+  pod: Pod,
+  container: Container,
+  trouble: PodTrouble = {},
+): Pick<PlatformState, 'reason' | 'remedy'> {
+  const subject = `pod ${container.name} is not ready`
+  if (isOnSilentNode(pod, trouble)) {
+    const reason = `${subject}: the kubelet of node ${pod.spec?.nodeName} does not respond`
+    return { reason, remedy: nodeRemedy(pod, container) }
+  }
+  return {
+    reason: withWarning(subject + detailsText(conditionOf(pod, 'Ready')?.message), trouble),
+    remedy: `Correct the probe or the container that fails. To see them, run: ${describeCommand(container)}`,
   }
 }
 
@@ -71,10 +111,6 @@ function wholePodVerdict(pod: Pod, container: Container): PodVerdict | undefined
   if (!spec?.containers?.some((candidate) => candidate.name === name)) {
     const remedy = `Correct -c in exec. For the names, run: ${describeCommand(container)}`
     return { state: 'unknown', predicate: `has no container ${name ?? ''}`, remedy }
-  }
-  // The containers of a node that has lost the API server keep running.
-  if (status.phase === 'Unknown' || status.reason === 'NodeLost') {
-    return { state: 'unknown', predicate: `is on node ${spec.nodeName}, which does not report` }
   }
   if (status.phase === 'Failed' && status.reason) {
     return { state: 'down', predicate: `has failed${detailsText(status.reason, status.message)}` }
@@ -196,12 +232,18 @@ export function judgeMissingPod(set: StatefulSet | undefined, container: Contain
 const FORBIDDEN = /User "([^"]*)" cannot (\w+) resource "([^"]+)"(?:.* in the namespace "([^"]+)")?/
 
 /** Undefined unless the error of kubectl is a denial by RBAC. */
-export function judgeForbidden(error: string, { command }: Container): PlatformState | undefined {
+export function forbiddenText(error: string): string | undefined {
   const [, user, verb, resource, namespace] = FORBIDDEN.exec(error) ?? []
   if (user === undefined) return undefined
+  return `Forbidden: user ${user} may not ${verb} ${resource}${namespace ? ` in namespace ${namespace}` : ''}`
+}
+
+export function judgeForbidden(error: string, { command }: Container): PlatformState | undefined {
+  const reason = forbiddenText(error)
+  if (reason === undefined) return undefined
   return {
     state: 'unknown',
-    reason: `Forbidden: user ${user} may not ${verb} ${resource}${namespace ? ` in namespace ${namespace}` : ''}`,
+    reason,
     remedy: `${POD_PERMISSIONS} If the namespace is wrong, set -n in exec. To list your permissions, run: ${command('auth', 'can-i', '--list').text}`,
   }
 }

@@ -15,6 +15,8 @@ export interface Output {
   /** Why the command failed or was terminated. Any output up to that point is kept. */
   readonly problem: string | undefined
   readonly timedOut?: boolean
+  /** The standard error of a command that has exited. */
+  readonly errors?: string | undefined
 }
 
 const OUTPUT_WAIT_MS = 2000
@@ -27,8 +29,10 @@ export async function capture(
 ): Promise<Output> {
   const { add: onOutput, chunks } = tail(maxBytes)
   let timedOut = false
+  let errors: string | undefined
   const problem = await runCommand(command, { timeoutMs, signal, onOutput, outputWaitMs: OUTPUT_WAIT_MS }).then(
     ({ exitCode, stderr, stdout }) => {
+      errors = stderr
       if (exitCode === 0) return undefined
       const cause = lastLines(stderr) || lastLines(String(stdout)) || `exit code ${exitCode}`
       return `${command.text} failed: ${cause}`
@@ -39,5 +43,5 @@ export async function capture(
       throw error
     },
   )
-  return { text: Buffer.concat(chunks).toString('latin1'), problem, timedOut }
+  return { text: Buffer.concat(chunks).toString('latin1'), problem, timedOut, errors }
 }

@@ -42,6 +42,8 @@ export interface CommandResult {
 
 const SUMMARY_LINES = 2
 const MAX_SUMMARY_CHARS = 300
+/** The API server of Kubernetes quotes the URL of an exec, whose query has the script. Its start may be cut off. */
+const EXEC_QUERY = /(?:\?|^)[^\s"?]*&output=1[^\s"]*/gm
 
 /** Throws `environment.command` if the command cannot be started, `server.timeout` and `interrupted`. */
 export async function runCommand(command: MemberCommand, options: RunOptions): Promise<CommandResult> {
@@ -53,5 +55,5 @@ export async function runCommand(command: MemberCommand, options: RunOptions): P
 
 /** The last lines of error output, joined into one short line. */
 export function lastLines(text: string): string {
-  return text.trim().split(/\r?\n/).slice(-SUMMARY_LINES).join('; ').slice(-MAX_SUMMARY_CHARS)
+  return text.replace(EXEC_QUERY, '').trim().split(/\r?\n/).slice(-SUMMARY_LINES).join('; ').slice(-MAX_SUMMARY_CHARS)
 }

@@ -25,6 +25,9 @@ const STANDING_RISKS = new Set([
 /** Whether a finding describes the deployment rather than the outage. It is never the cause, but is always shown. */
 export const isStandingRisk = ({ code }: Pick<Draft, 'code'>): boolean => STANDING_RISKS.has(code)
 
+/** Whether Kubernetes keeps clients from a member that serves. */
+export const isUnreadyPod = ({ code }: Pick<Draft, 'code'>): boolean => code === 'health.pod-unready'
+
 const EXIT_VARIANTS = new Set(['exit', 'jvm-crash', 'killed', 'oom-killer'])
 
 /** Configuration advice and notes about the input never explain an outage. */

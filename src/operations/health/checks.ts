@@ -6,6 +6,7 @@ import { bestStep, type Gap, gapText, leavesUndecided } from './gaps.ts'
 import { type HealthStatus, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
+import { withPodAccess } from './pod-access.ts'
 import type { Rule } from './rule.ts'
 import { namesOf } from './rule.ts'
 import type { HealthView } from './view.ts'
@@ -65,7 +66,7 @@ export function checksOf(
     checks,
     gaps,
     toCheckMore: view.members.some(({ answer }) => answer !== null)
-      ? bestStep([...gapsOfUnknownRules.values()], gapsOfUnknownRules.get('health.disk-usage'))
+      ? withPodAccess(bestStep([...gapsOfUnknownRules.values()], gapsOfUnknownRules.get('health.disk-usage')), view)
       : undefined,
     isUnanswered: (only) => only.length > 0 && (appliedRules.length < rules.length || only.some(isUnchecked)),
   }

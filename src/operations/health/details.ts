@@ -10,6 +10,7 @@ import { memberKey, type Overview } from '../../ensemble/overview.ts'
 import { type TopClient, topClient } from '../../net/observe/connections.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { withRelayedAdmin } from '../../net/observe/relayed-admin.ts'
+import type { PodReport } from '../../net/platform/pod-reports.ts'
 import { type BackupFacts, backupFacts } from './backup.ts'
 import { certificatesOf } from './certificate-details.ts'
 import type { CertificateValidity } from './certs/validity.ts'
@@ -40,6 +41,8 @@ export interface HealthDetails {
   readonly recounted?: CountSamples['recounted']
   /** The preflight results for the members whose hosts were surveyed. */
   readonly nextStarts?: ReadonlyMap<string, MemberStart> | undefined
+  /** For the members whose `exec` enters a pod. */
+  readonly pods?: ReadonlyMap<string, PodReport> | undefined
   /** Null unless a backup repository is configured. */
   readonly backup?: BackupFacts | null
   /** The voters that a standalone server stores, if there are several. Null if they could not be read. */
@@ -84,9 +87,10 @@ export async function collectDetails(
   const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
   const { signal } = options
   const skipsHosts = hostScopeOf(options) === 'none' || !HOST_RULES.some(isSelected)
-  const [hostDetails, fullOverview] = await Promise.all([
+  const [hostDetails, fullOverview, pods] = await Promise.all([
     skipsHosts ? null : surveyPermittedHosts(initialOverview, target, options),
     overviewWithRelayedAdmins(initialOverview, target, options),
+    podsOf(initialOverview, target, options),
   ])
   const overview = hostDetails === null ? fullOverview : overviewWithHostMetrics(fullOverview, hostDetails)
 
@@ -95,7 +99,7 @@ export async function collectDetails(
   const portProbes = isSelected('health.client-port')
     ? clientPortsOf(overview, target, hostDetails, options)
     : Promise.resolve(undefined)
-  const nextStarts = checkNextStarts(overview, hostDetails, target, options)
+  const nextStarts = checkNextStarts(overview, hostDetails, pods, target, options)
   // The certificate check waits for the port probes, to reuse the chains that they have received.
   const certificates = isSelected('health.certificate-expiry')
     ? portProbes.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
@@ -113,6 +117,7 @@ export async function collectDetails(
     local: hostDetails?.facts ?? NO_DETAILS.local,
     hostFailures: hostDetails?.unseen,
     skipsHosts,
+    pods,
     nextStarts: await nextStarts,
     clientPorts: await portProbes,
     certificates: await certificates,
@@ -166,6 +171,18 @@ async function surveyPermittedHosts(
   return surveyHosts(members, target, { includeLocal, signal: options.signal })
 }
 
+/** A member that does not respond has been explained by its pod already, and its alert must not be delayed. */
+async function podsOf({ members }: Overview, target: Target, options: DetailOptions): Promise<HealthDetails['pods']> {
+  const selects = (...codes: readonly Rule['code'][]): boolean => options.rules.some(({ code }) => codes.includes(code))
+  const withStarts = hostScopeOf(options) !== 'none' && selects('health.next-start', 'health.restart-pending')
+  const withServices = selects('health.service-unready')
+  const isNeeded = withStarts || withServices || selects('health.pod-unready')
+  const hasExec = target.servers.some(({ exec }) => exec !== null)
+  if (!isNeeded || !hasExec || members.every(({ answer }) => answer === null)) return undefined
+  const { readMemberPods } = await import('./pods.ts')
+  return readMemberPods(members, target, { withStarts, withServices }, options.signal)
+}
+
 /** Runs beside the survey, so that it adds little time. The roles are settled by then, so it changes none. */
 async function overviewWithRelayedAdmins(
   overview: Overview,
@@ -189,6 +206,7 @@ function overviewWithHostMetrics(overview: Overview, hosts: HostDetails): Overvi
 async function checkNextStarts(
   overview: Overview,
   hosts: HostDetails | null,
+  pods: HealthDetails['pods'],
   target: Target,
   options: DetailOptions,
 ): Promise<HealthDetails['nextStarts']> {
@@ -197,7 +215,7 @@ async function checkNextStarts(
   if (hosts === null || !(triesStart || codes.includes('health.restart-pending'))) return undefined
   const effort = triesStart ? (options.effort ?? 'full') : 'launcher'
   const { nextStartsOf } = await import('./next-start.ts')
-  return nextStartsOf(overview, hosts.surveys, target, { ...options, effort })
+  return nextStartsOf(overview, hosts.surveys, target, { ...options, effort, pods })
 }
 
 function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): ObservedMember {

@@ -20,7 +20,7 @@ export interface Faults {
 const OUTAGE_CODES = new Set(['health.no-answer', 'health.no-quorum', 'health.member-down', 'health.not-serving'])
 const INTERRUPTION_CODES = new Set(['health.restarted', 'health.elections', 'health.leader-changed'])
 /** The gaps that can appear after a rule has found a fault. The other reasons are permanent in a setup. */
-const LOST_DATA: readonly Reason[] = ['silent', 'exec', 'process', 'port', 'session', 'admin', 'slow']
+const LOST_DATA: readonly Reason[] = ['silent', 'exec', 'process', 'port', 'session', 'admin', 'slow', 'role']
 
 /** An unknown verdict without a finding is a fault too. */
 const NOT_CHECKED = { code: 'health.not-checked', isEvent: false, isError: false, isSilenced: false }

@@ -1,6 +1,7 @@
 /* The reasons why a rule lacks its data, and the steps that supply it. */
 
 import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { POD_READ_PERMISSIONS } from '../../net/platform/model.ts'
 import { GET_HOSTS, GET_ROOT } from '../../support/advice.ts'
 import { groupDefinedBy } from '../../support/group.ts'
 import { namesOf } from './rule.ts'
@@ -12,6 +13,8 @@ const REASONS = {
   process: 'the server process or its zoo.cfg cannot be read on the host',
   unit: 'no systemd unit shows how the server is started',
   memory: 'the heap size or the memory limit cannot be read on the host',
+  pod: 'no access to the pod',
+  role: 'kubectl may not or cannot read the objects of the pod',
   stateless: 'no state file; pass --state',
   history: 'no earlier sample in the state file',
   whitelist: 'not reported; needs mntr and conf in the whitelist',
@@ -65,6 +68,7 @@ export function whyNotFromAdmin({ answer }: ObservedMember): Reason {
 
 const STEPS: Readonly<Partial<Record<Reason, string>>> = {
   host: GET_HOSTS,
+  role: POD_READ_PERMISSIONS,
   stateless: 'pass --state FILE',
   whitelist: 'add mntr and conf to 4lw.commands.whitelist',
   admin: 'enable the AdminServer, or make it reachable',
@@ -72,12 +76,13 @@ const STEPS: Readonly<Partial<Record<Reason, string>>> = {
 }
 
 /**
- * The step that closes the most gaps. Host checks that were configured and failed take precedence, and then `disks`, the
+ * The step that closes the most gaps. Host checks and pod reads that were configured and failed take precedence, and then `disks`, the
  * gap of the one rule that the summary names.
  */
 export function bestStep(gaps: readonly Gap[], disks?: Gap): string | undefined {
   const failed = gaps.find(({ reason }) => reason === 'process')
   if (failed !== undefined) return `${GET_ROOT} (${gapText(failed)})`
+  if (gaps.some(({ reason }) => reason === 'role')) return STEPS.role
   if (disks?.reason === 'off') return 'omit --no-local'
   if (disks?.reason === 'host') return STEPS.host
   const byStep = [...groupDefinedBy(gaps, ({ reason }) => STEPS[reason])]

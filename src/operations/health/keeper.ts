@@ -37,6 +37,8 @@ const APPLICABLE: Readonly<Record<string, Applicable>> = {
     remedy: "List every member's tcp_port in --connect, or check the member on its own host.",
   },
   'tls-mismatch': {},
+  'pod-unready': {},
+  'service-unready': {},
   'not-serving': { remedy: `Read the member's log, and check that it can reach the ports in ${RAFT}.` },
   'no-session': { remedy: 'Check the leader first, then the disks of all voters. Writes are blocked meanwhile.' },
   'wrong-id': { remedy: SERVER_ID },

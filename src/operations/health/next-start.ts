@@ -15,6 +15,7 @@ import type { Survey } from '../../hosts/survey/model.ts'
 import { isUnknownStart } from '../../hosts/survey/next-start.ts'
 import type { StartProbes } from '../../hosts/trial/examine.ts'
 import type { Trial } from '../../hosts/trial/trial.ts'
+import type { PodReport } from '../../net/platform/pod-reports.ts'
 import type { Replay } from '../preflight/replay.ts'
 import { assessmentOf, isScheduled, keptAssessment } from './kept-assessment.ts'
 import { type KnownMember, preflightMembers } from './preflight-members.ts'
@@ -25,6 +26,7 @@ export interface StartOptions {
   readonly effort: 'launcher' | 'full' | 'scheduled' | 'monitor'
   /** The previous run. Undefined if no state is kept, and then a scheduled check probes only changed inputs. */
   readonly before?: Pick<StoredRun, 'members'> | null | undefined
+  readonly pods?: ReadonlyMap<string, PodReport> | undefined
   readonly signal: AbortSignal
 }
 
@@ -78,6 +80,7 @@ export async function nextStartsOf(
   const probedMembers = members.map((member) => ({
     ...member,
     ...probes[dueMembers.indexOf(member)],
+    pod: options.pods?.get(member.key)?.start,
     loaded: costly?.replays.get(member.id)?.loaded,
   }))
   const sharedAnswers = [...securityAnswers, ...(costly?.answers ?? [])]
@@ -91,7 +94,9 @@ export async function nextStartsOf(
       ...unreadLogs(member, isThorough, isUnfinished),
     ])
     const next = nextStartFor(member)
-    const pending = kept?.pending ?? (isUnknownStart(next) ? [] : pendingLaunch(member, next))
+    // The revision of a pod is read in every run.
+    const keptPending = member.pod === undefined ? kept?.pending : undefined
+    const pending = keptPending ?? (isUnknownStart(next) ? [] : pendingLaunch(member, next))
     const start = { answers, pending, bootTrial: member.bootTrial, hasDamagedLogs: member.loaded !== undefined }
     if (!isThorough || !member.hasRelease) return { ...start, assessment: kept }
     // A new fault ends what was kept.

@@ -31,6 +31,8 @@ const SUBJECTS: readonly (readonly [subject: string, rules: RegExp])[] = [
   ['backups', /^backup-/],
   ['pending changes', /^(file-differs|stale-store)$|-pending$/],
   ['client ports', /^client-port$|^tls-/],
+  ['pods', /^pod-/],
+  ['Services', /^service-/],
   ['certificates', /^certificate-/],
   ['logins', /^(login|auth)-/],
   ['connections', /connections$|^open-files$/],

@@ -6,7 +6,6 @@ import { type Container, containerOf } from '../../../src/net/platform/container
 import { judgeContainer } from '../../../src/net/platform/container-state.ts'
 import type { Pod } from '../../../src/net/platform/kubernetes-objects.ts'
 import { SLEEP } from '../../../src/net/platform/model.ts'
-import { deletedClaimText } from '../../../src/net/platform/pod-claims.ts'
 import { judgeMissingPod, judgePod, podText } from '../../../src/net/platform/pod-state.ts'
 
 const entered = (exec: string): Container =>
@@ -94,7 +93,12 @@ test.each<[Pod['status'], string, string, RegExp]>([
     'is Pending (init container dns: still running)',
     /describe/,
   ],
-  [status('Unknown', LOOPING), 'unknown', 'is on node n1, which does not report', /describe/],
+  [
+    status('Unknown', LOOPING),
+    'unknown',
+    'is on node n1, whose kubelet does not respond; the server may still run',
+    /describe node n1$/,
+  ],
   [{ phase: 'Running' }, 'unknown', 'reports no state for container zookeeper', /describe/],
   [undefined, 'unknown', 'reports no state for container zookeeper', /describe/],
 ])('a pod with %j is %s: it %s', (podStatus, state, what, remedy) => {
@@ -153,12 +157,6 @@ test.each([
   [1, /describe statefulset zk/],
 ])('the remedy for a missing first pod of %i replicas', (replicas, remedy) => {
   expect(judgeMissingPod({ metadata: { name: 'zk' }, spec: { replicas } }, POD, '').remedy).toMatch(remedy)
-})
-
-test('a claim is an obstacle only while it is being deleted', () => {
-  const deleted = { metadata: { name: 'log-zk-0', deletionTimestamp: '2027-01-01T00:00:00Z' } }
-  expect(deletedClaimText([{ metadata: { name: 'data-zk-0' } }])).toBeUndefined()
-  expect(deletedClaimText([{ metadata: { name: 'data-zk-0' } }, deleted])).toContain('claim log-zk-0 is being deleted')
 })
 
 test('a pod that does not exist is down only if its StatefulSet does, and the reason says where zkops has looked', () => {

@@ -36,7 +36,10 @@ function without(view: HealthView, hidden: readonly (typeof EVIDENCE)[number][],
   const hosts = hides('hosts') ? NO_DETAILS : { local, hostFailures, nextStarts, certificates, clients, backup }
   const overview = overviewOf({ at: view.at, tookMs: 0, members, membership: view.membership })
   const formerVoters = hides('lists') ? null : view.formerVoters
-  const looked = { ...hosts, data, formerVoters, ...(!hides('samples') && { measured, progress }) }
+  const pods =
+    view.pods &&
+    new Map([...view.pods].map(([key, report]) => [key, hides('hosts') ? { container: report.container } : report]))
+  const looked = { ...hosts, data, formerVoters, pods, ...(!hides('samples') && { measured, progress }) }
   return healthView(overview, view.expected, hides('state') ? null : view.before, looked)
 }
 

@@ -48,6 +48,7 @@ export interface RuleCase {
   readonly measured?: HealthDetails['measured']
   readonly progress?: HealthDetails['progress']
   readonly clientPorts?: HealthDetails['clientPorts']
+  readonly pods?: HealthDetails['pods']
   /** The host of server 1 could not be checked. */
   readonly exec?: 'fails' | 'times out'
 }
@@ -56,6 +57,11 @@ export interface RuleCase {
 export const NOW = Date.parse('2026-11-25T12:00:00.000Z')
 const FAULT = no('membership', 'server 1 would start with another list', 'Restore it')
 const RISK = { answer: 'no', problem: 'a problem', remedy: 'Correct it.', evidence: {} } as const
+const pods = (status: string) => {
+  const conditions = [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }]
+  const report = { container: { name: 'zk-0', command: () => ({ text: '' }) }, pod: { status: { conditions } } }
+  return new Map(['1', '2', '3'].map((id) => [id, report]))
+}
 const DAY = 86_400_000
 const HOUR = 3_600_000
 
@@ -1008,6 +1014,10 @@ export const RULE_CASES: readonly RuleCase[] = [
   },
   { code: 'health.client-port', severity: 'error', clientPorts: tlsPorts('handshake', 'yes', 'yes') },
   { code: 'health.client-port', severity: 'warning', clientPorts: tlsPorts('mismatch', 'mismatch', 'mismatch') },
+  { code: 'health.pod-unready', severity: null, pods: pods('True') },
+  { code: 'health.pod-unready', severity: 'warning', pods: pods('False') },
+  { code: 'health.service-unready', severity: null, pods: pods('True') },
+  { code: 'health.service-unready', severity: 'error', pods: pods('False') },
   { code: 'health.auth-failures', severity: null, ...handshakes(1, 0) },
   { code: 'health.auth-failures', severity: null, ...handshakes(100, 100) },
   { code: 'health.auth-failures', severity: 'error', ...handshakes(100, 3) },

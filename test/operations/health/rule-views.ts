@@ -123,6 +123,7 @@ export function findings(one: Partial<RuleCase>) {
     formerVoters: one.formerVoters,
     clockOriginMs: one.clockJumpMs,
     clientPorts: one.clientPorts,
+    pods: one.pods,
   })
   return { view, found: judge(view, RULES, limits, null) }
 }

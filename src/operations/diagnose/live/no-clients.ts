@@ -14,7 +14,8 @@ export function noClientsAdvice(
 ): string | undefined {
   const isPortUnchecked = checks.some(({ code, status }) => code === 'health.client-port' && status === 'unknown')
   const mayMissFirewall = source.kind === 'host' || isPortUnchecked
-  if (!mayMissFirewall || !members.every(({ isIdle }) => isIdle)) return undefined
+  const isExplained = checks.some(({ code, status }) => code === 'health.service-unready' && status === 'critical')
+  if (!mayMissFirewall || isExplained || !members.every(({ isIdle }) => isIdle)) return undefined
 
   const member = members.find(({ host, clientPort }) => clientPort !== null && hostKind(host) === 'other')
   if (member === undefined) return undefined

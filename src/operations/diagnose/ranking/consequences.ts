@@ -5,7 +5,7 @@
  */
 
 import type { Draft } from '../draft.ts'
-import { isSymptom, isWeakReason } from '../finding-roles.ts'
+import { isSymptom, isUnreadyPod, isWeakReason } from '../finding-roles.ts'
 import { OUTAGE } from './load.ts'
 import type { Situation } from './situation.ts'
 import type { Entry } from './tiers.ts'
@@ -89,6 +89,7 @@ function causeOfOutage(
   candidates: readonly Entry[],
   situation: Situation,
 ): Draft | undefined {
+  if (outage.code === 'health.service-unready') return candidates.map(({ finding }) => finding).find(isUnreadyPod)
   if (!OUTAGE.test(outage.code)) return undefined
   const load = situation.loadBehind(outage)
   if (load !== undefined) return load.finding
@@ -105,7 +106,7 @@ function causeOfOutage(
 
 /** Whether an entry can explain an absence or an outage. */
 function canAffect({ tier, finding: cause }: Entry, effect: Draft): boolean {
-  if (tier === 'do not stop') return false
+  if (tier === 'do not stop' || isUnreadyPod(cause)) return false
   // The effects of a stall or a connection limit are decided by `loadBehind` alone.
   if (tier === 'reason for the health check') return false
 

@@ -5,7 +5,7 @@
 
 import { forbidsStop, SEVERITIES } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
-import { isWeakReason } from '../finding-roles.ts'
+import { isUnreadyPod, isWeakReason } from '../finding-roles.ts'
 import type { LiveState } from '../live/present.ts'
 import type { LogFinding } from '../log-findings.ts'
 import { linkConsequences } from './consequences.ts'
@@ -71,7 +71,9 @@ function rankInTier({ tier, finding, memberIds }: Entry, situation: Situation): 
   // A stall, and then any fault of an unavailable member, explains the state of the quorum.
   if (STALL.has(finding.code) && mayExplainOutage(memberIds, situation)) return OUTAGE_RANK.stall
   const isAboutMember =
-    finding.code === 'health.no-session' || memberIds.some((id) => situation.unavailableIds.includes(id))
+    finding.code === 'health.no-session' ||
+    isUnreadyPod(finding) ||
+    memberIds.some((id) => situation.unavailableIds.includes(id))
   return isAboutMember ? OUTAGE_RANK.member : OUTAGE_RANK.quorum
 }
 

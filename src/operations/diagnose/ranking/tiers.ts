@@ -6,7 +6,7 @@
 
 import { forbidsStop } from '../../../support/finding.ts'
 import type { Draft } from '../draft.ts'
-import { isCause, isSymptom, isUnloadedStore } from '../finding-roles.ts'
+import { isCause, isSymptom, isUnloadedStore, isUnreadyPod } from '../finding-roles.ts'
 import type { Ids } from '../live/present.ts'
 import type { LogFinding } from '../log-findings.ts'
 import type { Problem } from '../problem.ts'
@@ -82,10 +82,11 @@ export function otherEntry(finding: Draft, situation: Situation): Entry {
   return { finding, memberIds, tier }
 }
 
-function healthTier({ severity }: Draft, memberIds: Ids, situation: Situation): Tier {
+function healthTier(finding: Draft, memberIds: Ids, situation: Situation): Tier {
   const isAboutUnavailable =
     memberIds.length > 0 && situation.unavailableIds.length > 0 && mayExplainOutage(memberIds, situation)
-  return severity === 'error' || isAboutUnavailable ? 'outage in the health check' : 'other warning'
+  const isOutage = finding.severity === 'error' || isAboutUnavailable || isUnreadyPod(finding)
+  return isOutage ? 'outage in the health check' : 'other warning'
 }
 
 /** The tier of a finding about a member's host or files. */

@@ -9,6 +9,7 @@ import { LATENCY_RULES } from './latency.ts'
 import { loginRejected } from './logins.ts'
 import { MEMBERSHIP_RULES } from './membership.ts'
 import { NEXT_START_RULES } from './next-start.ts'
+import { POD_RULES } from './pods.ts'
 import { QUORUM_RULES } from './quorum.ts'
 import { REACHABILITY_RULES } from './reachability.ts'
 import { REJECTION_RULES } from './rejections.ts'
@@ -23,6 +24,7 @@ import { VISIBILITY_RULES } from './visibility.ts'
 export const RULES: readonly Rule[] = [
   ...QUORUM_RULES,
   ...REACHABILITY_RULES,
+  ...POD_RULES,
   loginRejected,
   ...MEMBERSHIP_RULES,
   ...HISTORY_RULES,

@@ -120,9 +120,11 @@ export const MEMBERSHIP_RULES: readonly Rule[] = [
   rule({
     code: 'health.members-differ',
     summary: 'The ensemble membership differs from the inventory or the configuration file.',
-    cause: 'Members were added or removed without updating the inventory, or the file is not the one in use.',
+    cause:
+      'A membership change is unfinished, members were added or removed without updating the inventory, or the file is not the one in use.',
     evidence: 'The ids that appear on only one side, and the roles that differ.',
-    remedy: 'Update zoo.cfg and any inventory to match the running membership: zkops reconfig show',
+    remedy:
+      'If a resize or another membership change is unfinished, complete its steps. Otherwise update zoo.cfg and any inventory to match the running membership: zkops reconfig show',
     source: 'conf, voting_view or /zookeeper/config, compared with the inventory',
     needs: inEnsemble(
       ensembleNeed('unused', ({ expected }) => expected.servers !== null),

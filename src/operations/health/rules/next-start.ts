@@ -3,15 +3,15 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { DETACHED_CONFIG } from '../../../ensemble/preflight/host-risks.ts'
 import { isJavaUpdate, pendingText } from '../../../ensemble/preflight/pending.ts'
-import type { Commands } from '../../../ensemble/remedies.ts'
-import { idOf } from '../../../net/observe/model.ts'
+import type { Commands, Remedy } from '../../../ensemble/remedies.ts'
+import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { whileStopped } from '../../../support/advice.ts'
 import { allOf, configAndStartTime, memberNeed, onHost } from '../coverage.ts'
 import { whyUnreported } from '../gaps.ts'
 import { diffRemedy } from '../host-remedies.ts'
 import { cannotRestart } from '../restart-summary.ts'
-import { memberRule, type Rule } from '../rule.ts'
-import { isEditedSince } from '../view.ts'
+import { type Issue, memberRule, type Rule } from '../rule.ts'
+import { type HealthView, isEditedSince } from '../view.ts'
 import { nextStart } from './preflight.ts'
 
 const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak, or restore the previous file.`
@@ -19,6 +19,18 @@ const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak,
 const CORRECT_FIRST = 'Correct its next start before you restart it.'
 
 const PROPOSAL_GRACE_MS = 5 * 60_000
+
+function* pendingIssues(member: ObservedMember, { nextStarts, pods }: HealthView, apply: Remedy): Iterable<Issue> {
+  const pending = nextStarts?.get(memberKey(member))?.pending ?? []
+  if (pending.length === 0) return
+  const isRollingOut = pods?.get(memberKey(member))?.start?.revision?.isAutomatic
+  yield {
+    severity: isRollingOut || pending.every(isJavaUpdate) ? 'info' : 'warning',
+    message: `the next start changes ${pendingText(pending)}`,
+    remedy: isRollingOut ? 'Wait for the rolling update of the StatefulSet.' : apply,
+    evidence: { pending },
+  }
+}
 
 export const NEXT_START_RULES: readonly Rule[] = [
   nextStart,
@@ -58,33 +70,26 @@ export const NEXT_START_RULES: readonly Rule[] = [
   }),
   memberRule({
     code: 'health.restart-pending',
-    summary: "A member's configuration file, JVM flags, Java or release changed after the server started.",
+    summary:
+      "A member's configuration file, JVM flags, Java, release or pod template changed after the server started.",
     cause: 'A user or a tool changed them without restarting the server.',
     evidence:
-      'The pending changes, of which an update within one Java version is only a note. For zoo.cfg, the start time of the server and the modification time of the file. The finding is a warning if settings changed more than a minute after the start, and only a note if no run saw the earlier file.',
+      'The pending changes, of which an update within one Java version, and a revision that Kubernetes is rolling out, are only notes. For zoo.cfg, the start time of the server and the modification time of the file. The finding is a warning if settings changed more than a minute after the start, and only a note if no run saw the earlier file.',
     remedy: applyFile,
     source:
       'the modification time of zoo.cfg, and a hash of its settings in the state file, with access to the host; files that servers rewrite themselves are excluded',
     needs: allOf(
       configAndStartTime,
+      memberNeed('role', (member, { pods }) => pods?.get(memberKey(member))?.start?.unread === undefined),
       memberNeed('rewritten', (member, { local }) => {
         const { config, startedAtMs } = local.get(memberKey(member)) ?? {}
         return !config?.dynamic || !isEditedSince(config, startedAtMs ?? Infinity)
       }),
     ),
     *check(member, view) {
-      const { local, nextStarts, knownProcess } = view
+      const { local, knownProcess } = view
       const apply = cannotRestart(member, view) ? () => CORRECT_FIRST : applyFile
-      const pending = nextStarts?.get(memberKey(member))?.pending ?? []
-      if (pending.length > 0) {
-        const severity = pending.every(isJavaUpdate) ? 'info' : 'warning'
-        yield {
-          severity,
-          message: `the next start changes ${pendingText(pending)}`,
-          remedy: apply,
-          evidence: { pending },
-        }
-      }
+      yield* pendingIssues(member, view, apply)
       const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
       if (config?.isDetached) {
         const remedy = 'Check the source of the mount with "zkops config lint FILE". A roll then applies it.'

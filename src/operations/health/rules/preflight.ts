@@ -8,6 +8,7 @@ import { type Answer, type FailedAnswer, QUESTIONS, unknownText } from '../../..
 import type { Remedy } from '../../../ensemble/remedies.ts'
 import { isServingVoter } from '../../../ensemble/votes.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
+import { POD_READ_PERMISSIONS } from '../../../net/platform/model.ts'
 import { NEEDS_ROOT } from '../../../support/advice.ts'
 import { allOf, hostSurvey, memberNeed } from '../coverage.ts'
 import { answersOf, cannotRestart } from '../restart-summary.ts'
@@ -28,6 +29,7 @@ export const nextStart: Rule = rule({
   needs: allOf(
     hostSurvey,
     memberNeed('process', (member, view) => wasConfigJudged(answersOf(member, view))),
+    memberNeed('role', (member, view) => !answersOf(member, view).some(isUnreadPod)),
   ),
   perMember: true,
   *check(view) {
@@ -41,11 +43,14 @@ export const nextStart: Rule = rule({
 
     yield* uncheckedDataNotes(view)
     yield* uncheckedTlsNotes(view)
+    yield* uncheckedPodNotes(view)
   },
 })
 
 const wasConfigJudged = (answers: readonly Answer[]): boolean =>
   answers.some(({ question, answer }) => question === 'config' && answer !== 'unknown')
+
+const isUnreadPod = ({ question, answer }: Answer): boolean => question === 'pod' && answer === 'unknown'
 
 /** `stop` is set if even stopping the server would lose data. `starts` means that it would start despite the fault. */
 function faultIssue(member: ObservedMember, outcome: FailedAnswer, view: HealthView): Issue {
@@ -98,6 +103,13 @@ function* uncheckedDataNotes(view: HealthView): Iterable<Issue> {
       evidence: { fault: 'moved-data' },
     }
   }
+}
+
+function* uncheckedPodNotes(view: HealthView): Iterable<Issue> {
+  const unread = view.members.flatMap((member) => answersOf(member, view)).filter(isUnreadPod)
+  if (unread.length === 0) return
+  const message = `not checked whether ${QUESTIONS.pod}: ${unknownText(unread)}`
+  yield { severity: 'info', message, remedy: `To check that, ${POD_READ_PERMISSIONS}.` }
 }
 
 function* uncheckedTlsNotes(view: HealthView): Iterable<Issue> {

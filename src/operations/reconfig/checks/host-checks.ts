@@ -6,6 +6,7 @@
 import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../../config/release.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import type { Answer } from '../../../ensemble/preflight/answer.ts'
+import { probePod } from '../../../hosts/trial/examine.ts'
 import { membershipOf } from '../../../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import type { ParsedMembership } from '../../../quorum/membership.ts'
@@ -79,6 +80,7 @@ function surveyServers(
       const isMember = memberships.before.servers.has(id)
       return {
         ...(isMember && (await probeIfChanged({ id, observed, survey }, target, { signal }))),
+        ...(executor && (await probePod(executor, signal))),
         id,
         answer,
         observed,

@@ -16,10 +16,11 @@ import type { ParsedMembership } from '../../../quorum/membership.ts'
 import { notChecked, type PreCheck, passed, refused, warned } from './check-result.ts'
 
 const QUESTIONS_BY_CHECK: Readonly<
-  Record<'PRE7' | 'next start' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>
+  Record<'PRE7' | 'next start' | 'pod' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>
 > = {
   PRE7: ['disk'],
   'next start': ['config', 'membership', 'access', 'start'],
+  pod: ['pod'],
   'dynamic file': ['config-directory'],
   'quorum TLS': ['quorum-tls'],
   data: ['data'],
@@ -42,9 +43,10 @@ export function answerChecks(
   return [preCheck('data files', ['data-directory'], unsaved, accept), ...checks]
 }
 
-/** The change restarts no member, so a fault in the zoo.cfg of a current member is only a warning. */
+/** The change restarts no member, so a fault in the zoo.cfg or pod of a current member is only a warning. */
 function tolerateMemberConfigFault(result: Answer, before: ParsedMembership): Answer {
-  if (result.answer !== 'no' || !QUESTIONS_BY_CHECK['next start'].includes(result.question)) return result
+  const isAboutStart = result.question === 'pod' || QUESTIONS_BY_CHECK['next start'].includes(result.question)
+  if (result.answer !== 'no' || !isAboutStart) return result
   return before.servers.has(result.server!) ? { ...result, tolerated: true } : result
 }
 

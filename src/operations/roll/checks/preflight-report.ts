@@ -56,11 +56,13 @@ export function preflightFindings(answers: readonly Answer[], view: RollView): r
   return [...warnings, rollFinding('roll.data-not-checked', severity, message)]
 }
 
-/** Members with the same new Java or release, or the same new flags, share a finding. A new value of a flag is a warning. */
+/** Members with the same new Java, release or revision, or the same new flags, share a finding. A new value of a flag is a warning. */
 export function pendingFindings(pending: ReadonlyMap<number, readonly PendingChange[]>): readonly Finding[] {
   const news = [...pending].map(([id, changes]) => ({
     id,
-    changes: changes.filter(({ subject, running }) => running === null || subject === 'Java' || subject === 'release'),
+    changes: changes.filter(
+      ({ subject, running }) => running === null || ['Java', 'release', 'revision'].includes(subject),
+    ),
   }))
   const groups = groupDefinedBy(news, ({ changes }) => pendingText(changes) || undefined)
   return [...groups].map(([text, group]) => {

@@ -126,7 +126,7 @@ export class KubernetesDeployment implements Deployment {
     const scaleCommand = `${this.#kubectl} scale statefulset ${this.#name} --replicas=${this.to.servers.size} && ${this.#awaitRollout}`
     return [
       `Apply only the ConfigMap: ${this.#kubectl} apply -f ${this.#path(CONFIG_MAP)}`,
-      ...stepIf(joining, `Start the new pods: ${scaleCommand}`),
+      ...stepIf(joining, `Start the new pods, each of which needs a node of its own: ${scaleCommand}`),
       ...stepIf(
         losingVote(change),
         `If the leader is among ${podNames(losingVote(change))}, restart it: ${restartCommand}`,
