@@ -19,6 +19,7 @@
 import { randomBytes } from 'node:crypto'
 import { open, readFile, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isDiskFull } from '../../datadir/disk-full.ts'
 import type { EnsembleName } from '../../ensemble/identity.ts'
 import { putOwnFile } from '../../io/replace-file.ts'
 import { createAppDirectory } from '../../support/app-directory.ts'
@@ -151,10 +152,11 @@ async function append(file: string, entry: JournalEntry): Promise<void> {
   } catch (error) {
     const code = systemErrorCode(error)
     if (code === undefined) throw error
+    const advice = isDiskFull(error) ? 'Free disk space' : 'Make the file writable'
     throw new ZkopsError('stopped.journal', `cannot write the journal ${file} (${code})`, {
       file,
       cause: error,
-      hint: 'No step runs without a journal. Make the file writable, then run "zkops roll resume" or "zkops reconfig resume".',
+      hint: `No step runs without a journal. ${advice}, then run "zkops roll resume" or "zkops reconfig resume".`,
     })
   }
 }

@@ -1,6 +1,7 @@
 /* Runs the edits of a plan on the shared runner, with one step for each phase, and reads every written znode back. */
 
 import { basename } from 'node:path'
+import { isDiskFull } from '../../datadir/disk-full.ts'
 import { ensembleName } from '../../ensemble/identity.ts'
 import type { Applied, Plan, Refusal, Stopped } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -142,8 +143,10 @@ function unchangedError(conflictText: string, denial: Refusal | undefined): Zkop
   return new ZkopsError('refused.conflict', conflictText, { hint })
 }
 
-function stoppedBy({ error, step }: Pick<Halt, 'error' | 'step'>): Stopped {
-  const advice = error.code === 'stopped.journal' ? 'Make the directory writable.' : (error.hint ?? 'Fix the cause.')
+export function stoppedBy({ error, step }: Pick<Halt, 'error' | 'step'>): Stopped {
+  // The hints of the journal and the undo file are for other commands, or for a change that has not begun.
+  const recordAdvice = isDiskFull(error) ? 'Free disk space.' : 'Make the directory writable.'
+  const advice = error.code === 'stopped.journal' ? recordAdvice : (error.hint ?? 'Fix the cause.')
   return {
     // Writes may have been applied, so the kind of the error changes: server.timeout becomes stopped.timeout.
     code: error.code.replace(/^\w+/, 'stopped'),
