@@ -70,28 +70,29 @@ export async function writeDrafts(
   })
 }
 
-/** Writes the pieces without checking their content. */
+/** Writes the pieces without checking their content. An input file is closed after its last range. */
 export async function writePieces(
   drafts: readonly FileDraft[],
   directory: NewDirectory,
   signal: AbortSignal,
 ): Promise<void> {
   const readers = new Map<string, RangeReader>()
-  const readerOf = async (file: string): Promise<RangeReader> => {
-    const reader = readers.get(file) ?? (await openRanges(file, signal))
-    readers.set(file, reader)
-    return reader
-  }
+  const ranges = drafts.flatMap(({ pieces }) => pieces.filter((piece) => piece.kind === 'range'))
+  const lastRanges = new Map(ranges.map((range) => [range.file, range]))
   try {
     for (const { name, pieces } of drafts) {
       await directory.write(name, async (write) => {
         for (const piece of pieces) {
           if (piece.kind === 'bytes') {
             await write(piece.bytes)
-          } else {
-            const reader = await readerOf(piece.file)
-            await reader.copy(piece.from, piece.to, write)
+            continue
           }
+          const reader = readers.get(piece.file) ?? (await openRanges(piece.file, signal))
+          readers.set(piece.file, reader)
+          await reader.copy(piece.from, piece.to, write)
+          if (piece !== lastRanges.get(piece.file)) continue
+          readers.delete(piece.file)
+          await reader.close()
         }
       })
     }
