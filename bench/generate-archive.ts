@@ -40,7 +40,7 @@ export function generateArchive({ repo, days, endMs, unexpiredDays }: Archive): 
     `manifests/${new Date(timeMs).toISOString().replace(/[-:.]/g, '')}-${hex(8)}.${kind}.json`
   const stored = (kind: string, zxid: bigint) => ({
     timeline: 1,
-    key: `timelines/1/${kind}s/${kind}.${zxid.toString(16)}.${hex(8)}.gz`,
+    key: `timelines/1/${kind}s/${kind}.${zxid.toString(16)}.${hex(8)}.zst`,
     size: 40_000,
     sha256: hex(32),
     rawBytes: 150_000,

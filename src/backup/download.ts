@@ -2,12 +2,12 @@
 
 import { createHash } from 'node:crypto'
 import { pipeline, type Writable } from 'node:stream'
-import { constants, createGunzip } from 'node:zlib'
+import { constants, createGunzip, createZstdDecompress } from 'node:zlib'
 import { LOG_HEADER_BYTES } from '../formats/txnlog/header.ts'
 import { FIELD, RECORD_OVERHEAD } from '../formats/txnlog/ops.ts'
 import { createBufferReleaser } from '../io/release-buffers.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { damagedObject, type StoredObject } from './format.ts'
+import { damagedObject, isZstd, type StoredObject } from './format.ts'
 import type { Piece } from './history.ts'
 import type { Repository } from './repository.ts'
 
@@ -56,12 +56,13 @@ export async function* objectBytes(
 ): AsyncIterable<Buffer> {
   const decrypt = await repository.decryption()
   const storedChunks = readStoredBytes(repository, object, signal)
-  const gunzip = createGunzip({ chunkSize: Math.min(CHUNK_BYTES, object.rawBytes + constants.Z_MIN_CHUNK) })
+  const createDecompressor = isZstd(object) ? createZstdDecompress : createGunzip
+  const decompressor = createDecompressor({ chunkSize: Math.min(CHUNK_BYTES, object.rawBytes + constants.Z_MIN_CHUNK) })
   let size = 0
   try {
-    const gzipChunks = decrypt === undefined ? releaseWhenConsumed(gunzip, storedChunks) : decrypt(storedChunks)
+    const compressed = decrypt === undefined ? releaseWhenConsumed(decompressor, storedChunks) : decrypt(storedChunks)
     // The loop receives the errors of the pipeline, so the callback has nothing to do.
-    for await (const chunk of pipeline(gzipChunks, gunzip, () => {})) {
+    for await (const chunk of pipeline(compressed, decompressor, () => {})) {
       size += chunk.length
       if (size > object.rawBytes) break
       yield chunk

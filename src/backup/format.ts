@@ -10,7 +10,8 @@ import { isRecord } from '../support/is-record.ts'
 import { sha256 } from '../support/sha256.ts'
 import { getBytes, type ObjectStore } from './store/object-store.ts'
 
-const FORMAT_VERSION = 1
+/** Version 2 adds data objects that are compressed with zstd. Those of version 1 are compressed with gzip. */
+const FORMAT_VERSION = 2
 const MAX_DOCUMENT_BYTES = 64 << 20
 
 export interface RepositoryDocument {
@@ -197,10 +198,20 @@ export interface Manifest {
 
 export const EMPTY_MANIFEST: Manifest = { snapshots: [], logs: [], links: [], states: [], retired: [], replaces: [] }
 
-export const DATA_KEY = /^timelines\/\d+\/(logs\/log|snapshots\/snapshot)\.[0-9a-f]+\.[0-9a-f]+\.gz(\.age)?$/
+export const DATA_KEY = /^timelines\/\d+\/(logs\/log|snapshots\/snapshot)\.[0-9a-f]+\.[0-9a-f]+\.(gz|zst)(\.age)?$/
+
+export const isZstd = ({ key }: StoredObject): boolean => key.includes('.zst')
+
+/**
+ * Only a manifest that lists a zstd object has version 2. Every command reads the manifests before it acts, so the
+ * first such manifest stops the earlier releases, and no stored document has to be replaced.
+ */
+function versionOf({ snapshots = [], logs = [] }: Partial<Manifest>): number {
+  return snapshots.some(isZstd) || logs.some(isZstd) ? FORMAT_VERSION : 1
+}
 
 export function encodeDocument(document: object): Buffer {
-  const body = JSON.stringify({ version: FORMAT_VERSION, ...document }, bigintAsHex)
+  const body = JSON.stringify({ version: versionOf(document), ...document }, bigintAsHex)
   // The checksum of the body is inserted before its closing brace.
   return Buffer.from(`${body.slice(0, -1)},"sha256":"${sha256(body)}"}\n`)
 }
@@ -211,7 +222,7 @@ export function decodeDocument<T>(bytes: Buffer, file: string, skipped = { start
   const value = attempt(() => parse(text))
   if (!isRecord(value)) throw damagedObject(file, 'invalid JSON')
   if (typeof value.version === 'number' && value.version > FORMAT_VERSION) {
-    const message = `${file} has format version ${value.version}, but this release reads only version ${FORMAT_VERSION}`
+    const message = `${file} has format version ${value.version}, but this release reads only up to version ${FORMAT_VERSION}`
     throw new ZkopsError('input.repository-version', message, { file, hint: 'Upgrade zkops.' })
   }
 

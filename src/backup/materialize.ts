@@ -15,7 +15,7 @@ import type { Piece } from './history.ts'
 import { groupSmallPieces, logBytes } from './join-logs.ts'
 import type { Repository } from './repository.ts'
 
-const PARALLEL_FILES = 3
+const PARALLEL_FILES = 2
 export interface Selection {
   /** Each snapshot with the zxid that its file is named after. */
   readonly snapshots: readonly { readonly snapshot: SnapshotEntry; readonly afterZxid: bigint }[]

@@ -39,6 +39,7 @@ const HAS_FIRST_TREE = 8
 const HAS_LAST_TREE = 16
 const HAS_FIRST_HASH = 32
 const HAS_LAST_HASH = 64
+const ZSTD = 128
 
 export interface Page {
   readonly bytes: Buffer
@@ -99,9 +100,10 @@ export class PackedLog implements Record<keyof LogEntry, unknown> {
 
   get key(): string {
     const id = this.#page.bytes.toString('hex', this.#at + ID, this.#at + ID + ID_BYTES)
+    const codec = hasFlag(this.#page, this.#at, ZSTD) ? '.zst' : '.gz'
     const suffix = hasFlag(this.#page, this.#at, ENCRYPTED) ? '.age' : ''
     // Unlike a template, `join` returns a flat string, which needs less memory.
-    return ['timelines/', this.timeline, '/logs/log.', this.first.zxid.toString(16), '.', id, '.gz', suffix].join('')
+    return ['timelines/', this.timeline, '/logs/log.', this.first.zxid.toString(16), '.', id, codec, suffix].join('')
   }
 
   get size(): number {
@@ -171,6 +173,7 @@ const TEXT = {
   key: literalOf(',"key":"timelines/'),
   name: literalOf('/logs/log.'),
   gz: literalOf('.gz'),
+  zst: literalOf('.zst'),
   age: literalOf('.age'),
   size: literalOf('","size":'),
   sha256: literalOf(',"sha256":"'),
@@ -203,7 +206,9 @@ export function parseEntryIntoRow(cursor: JsonCursor, { bytes, view }: Page, at:
   const epoch = zxidHalves[0]!
   const counter = zxidHalves[1]!
   cursor.expect(TEXT.dot).hexBytes(bytes, at + ID, ID_BYTES)
-  if (cursor.expect(TEXT.gz).skip(TEXT.age)) flags |= ENCRYPTED
+  if (cursor.skip(TEXT.zst)) flags |= ZSTD
+  else cursor.expect(TEXT.gz)
+  if (cursor.skip(TEXT.age)) flags |= ENCRYPTED
   view.setUint32(at + SIZE, cursor.expect(TEXT.size).integer(MAX_UINT32))
   cursor.expect(TEXT.sha256).hexBytes(bytes, at + SHA256, SHA256_BYTES)
   view.setUint32(at + RAW_BYTES, cursor.expect(TEXT.rawBytes).integer(MAX_UINT32))

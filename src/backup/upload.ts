@@ -1,4 +1,4 @@
-/* Writes one data object. Blocks are compressed in parallel as separate gzip members, which gunzip reads as one file. */
+/* Writes one data object. Blocks are compressed in parallel as separate zstd frames, which zstd reads as one file. */
 
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -33,7 +33,7 @@ export class Upload {
   constructor({ repository, timeline, compressor }: UploadTarget, kind: 'log' | 'snapshot', zxid: bigint) {
     const suffix = repository.recipients.length === 0 ? '' : '.age'
     this.#timeline = timeline
-    this.#key = `timelines/${timeline}/${kind}s/${kind}.${zxid.toString(16)}.${randomId()}.gz${suffix}`
+    this.#key = `timelines/${timeline}/${kind}s/${kind}.${zxid.toString(16)}.${randomId()}.zst${suffix}`
     this.#compressor = compressor
     this.#queue = new PassThrough({ objectMode: true, highWaterMark: compressor.depth })
     this.#queue.on('error', () => {})
@@ -84,22 +84,22 @@ export class Upload {
   async #flush(): Promise<void> {
     const block = this.#block
     if (block === undefined) return
-    const member = this.#compressor.compress(block, this.#filledBytes)
+    const frame = this.#compressor.compress(block, this.#filledBytes)
     // The queue reports the failure, unless the upload is cancelled first.
-    member.catch(() => {})
+    frame.catch(() => {})
     this.#block = undefined
     this.#filledBytes = 0
     // If the queue has failed, awaiting the put throws the error of the store.
     if (this.#queue.destroyed) await this.#pendingPut
-    if (!this.#queue.write({ member })) await once(this.#queue, 'drain').catch(() => this.#pendingPut)
+    if (!this.#queue.write({ frame })) await once(this.#queue, 'drain').catch(() => this.#pendingPut)
   }
 
-  async *#gzipMembers(): AsyncIterable<Uint8Array> {
-    for await (const { member } of this.#queue) yield await member
+  async *#frames(): AsyncIterable<Uint8Array> {
+    for await (const { frame } of this.#queue) yield await frame
   }
 
   async *#body(recipients: readonly string[]): AsyncIterable<Uint8Array> {
-    let chunks = this.#gzipMembers()
+    let chunks = this.#frames()
     if (recipients.length > 0) {
       const encrypt = await encryptor(recipients)
       chunks = encrypt(chunks)

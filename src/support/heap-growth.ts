@@ -21,3 +21,8 @@ export function limitHeapGrowth(): void {
 export function limitOldSpaceGrowth(): void {
   setFlag('--heap-growing-percent=30')
 }
+
+/** V8 counts buffers as growth even if they are freed at once, and would collect a small heap after every few. */
+export function allowHeapGrowth(bytes: number): void {
+  setFlag(`--heap-growing-percent=${Math.ceil((100 * bytes) / process.memoryUsage().heapUsed)}`)
+}

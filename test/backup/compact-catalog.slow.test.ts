@@ -15,7 +15,7 @@ const SEEDED = { seed: 40, numRuns: 40 }
 const START_MS = 1_763_000_000_000
 
 function entry(from: bigint, to: bigint, id = 0): LogEntry {
-  const key = `timelines/1/logs/log.${from.toString(16)}.${id.toString(16).padStart(16, 'a')}.gz`
+  const key = `timelines/1/logs/log.${from.toString(16)}.${id.toString(16).padStart(16, 'a')}.${id % 2 === 0 ? 'zst' : 'gz'}`
   const first = { zxid: from, timeMs: START_MS + id, tree: '0123abcd' }
   const last = { zxid: to, timeMs: START_MS + 4000 + id }
   const object = { timeline: 1, key, size: 70, sha256: 'f0'.repeat(32), rawBytes: 900, compared: true as const }
@@ -72,7 +72,8 @@ test('a packer reads any edited manifest as the JSON parser does, and detects an
       ).toBe(outcome(() => decodeDocument(bytes, 'manifest')))
     }
     const damaged = Buffer.from(intact).fill(intact[at]! ^ 1, at, at + 1)
-    expect(() => packer.decode(damaged, 'manifest')).toThrow('is damaged')
+    const isLaterVersion = damaged.includes('{"version":3,')
+    expect(() => packer.decode(damaged, 'manifest')).toThrow(isLaterVersion ? 'format version 3' : 'is damaged')
   }
 })
 

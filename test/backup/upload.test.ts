@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { gunzipSync } from 'node:zlib'
+import { zstdDecompressSync } from 'node:zlib'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { BLOCK_BYTES, Compressor } from '../../src/backup/compressor.ts'
 import { withRepository } from '../../src/backup/repository.ts'
@@ -19,7 +19,7 @@ async function expectStored(bytes: Buffer, compressor: Compressor): Promise<void
   })
   const stored = readFileSync(join(repo, object.key))
   expect(object).toMatchObject({ size: stored.length, sha256: sha256(stored), rawBytes: bytes.length })
-  expect(gunzipSync(stored).equals(bytes)).toBe(true)
+  expect(zstdDecompressSync(stored).equals(bytes)).toBe(true)
 }
 
 function sparseBytes(length: number): Buffer {
@@ -28,8 +28,8 @@ function sparseBytes(length: number): Buffer {
   return bytes
 }
 
-test.each([false, true])('a large object is an ordinary gzip file (parallel: %s)', { tags: ['slow'] }, (parallel) =>
-  expectStored(sparseBytes(100 * BLOCK_BYTES + 12_345), new Compressor({ parallel })),
+test.each([false, true])('a large object is an ordinary zstd file (parallel: %s)', { tags: ['slow'] }, (parallel) =>
+  expectStored(sparseBytes(20 * BLOCK_BYTES + 12_345), new Compressor({ parallel })),
 )
 
 test.each([8 << 10, 64 << 10, 4 << 20])(

@@ -317,7 +317,7 @@ describe('a backup repository of format version 1', () => {
 
   test('is not written to if its version is newer', async () => {
     const flag = repo()
-    edit('repo/repository.json', (text) => text.replace('"version":1', '"version":2'))
+    edit('repo/repository.json', (text) => text.replace('"version":1', '"version":3'))
     const result = await run(`backup create ${join(FIXTURES, 'examples')} ${flag}`)
     expect(result).toMatchObject({ exitCode: 3, error: { code: 'input.repository-version' } })
     expect(readdirSync(join(root, 'repo/manifests'))).toHaveLength(1)

@@ -4,7 +4,7 @@
  * Large files are replayed in another thread while the logs are being stored. That replay is repeated afterwards if it
  * fails, or if the stored history turns out to start or end elsewhere.
  */
-import { stat, symlink } from 'node:fs/promises'
+import { symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { ReplayMark } from '../../backup/format.ts'
 import type { History } from '../../backup/history.ts'
@@ -13,6 +13,7 @@ import { isDiskFull } from '../../datadir/disk-full.ts'
 import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import type { Check } from '../../support/change.ts'
 import { isCode, isKind } from '../../support/errors.ts'
+import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { coreCount } from '../../support/thread.ts'
@@ -32,22 +33,25 @@ export interface VerificationResult {
   readonly findings: readonly Finding[]
 }
 
+interface ReplayFiles {
+  readonly paths: ReadonlyMap<SourceFile, string>
+  /** The name of a file that no longer exists. */
+  readonly purged: string | undefined
+}
+
 /** Links to the files of one replay, in a temporary directory. */
 interface Links {
   readonly directories: ReplayDirectories
-  readonly bytes: number
-  /** The name of a file that no longer exists. */
-  readonly purged: string | undefined
   remove(): Promise<void>
 }
 
 /** Returns undefined to defer the replay until the end. */
-type StartEarly = (replayDirectories: ReplayDirectories, bytes: number) => Promise<EarlyReplay | undefined>
+type StartEarly = (link: () => Promise<ReplayDirectories>, bytes: number) => Promise<EarlyReplay | undefined>
 
-const inThread: StartEarly = async (replayDirectories, bytes) => {
+const inThread: StartEarly = async (link, bytes) => {
   if (bytes < MIN_THREAD_BYTES || coreCount() < 2) return undefined
   const { startReplayThread } = await import('./replay-thread.ts')
-  return startReplayThread(replayDirectories)
+  return startReplayThread(await link())
 }
 
 export class SourceReplay {
@@ -116,9 +120,14 @@ export class SourceReplay {
 
   async #start(listing: Listing): Promise<void> {
     this.#earlySnapshot = listing.snapshots.at(-1)
-    this.#earlyLinks = await linkFiles(this.#source, listing.snapshots.slice(-1), listing)
-    const { directories: replayDirectories, bytes, purged } = this.#earlyLinks
-    if (purged === undefined) this.#early = await this.#startEarly(replayDirectories, bytes)
+    const files = await openFiles(this.#source, listing.snapshots.slice(-1), listing)
+    if (files.purged !== undefined) return
+    const bytes = files.paths.values().reduce((sum, path) => sum + (statOf(path)?.size ?? 0), 0)
+    const link = async (): Promise<ReplayDirectories> => {
+      this.#earlyLinks = await linkFiles(files)
+      return this.#earlyLinks.directories
+    }
+    this.#early = await this.#startEarly(link, bytes)
   }
 
   /** Returns the result if it has no mismatch, and covers the stored transactions from `snapshot` to `toZxid`. */
@@ -146,8 +155,9 @@ export class SourceReplay {
   ): Promise<VerificationResult> {
     let links: Links | undefined
     try {
-      links = await linkFiles(this.#source, snapshots, listing)
-      if (links.purged !== undefined) return skippedResult(`${links.purged} was purged before it could be replayed`)
+      const files = await openFiles(this.#source, snapshots, listing)
+      if (files.purged !== undefined) return skippedResult(`${files.purged} was purged before it could be replayed`)
+      links = await linkFiles(files)
       return toVerificationResult(await run({ ...request, ...links.directories }), snapshots.at(-1)?.zxid ?? 0n)
     } catch (error) {
       if (isDiskFull(error) || isCode(error, 'stopped.output')) return skippedResult('cannot write to TMPDIR')
@@ -159,27 +169,31 @@ export class SourceReplay {
   }
 }
 
-/** Links the snapshots and the logs that continue the first of them. */
-async function linkFiles(source: Source, snapshots: readonly SourceFile[], listing: Listing): Promise<Links> {
+/** Opens the snapshots and the logs that continue the first of them. */
+async function openFiles(source: Source, snapshots: readonly SourceFile[], listing: Listing): Promise<ReplayFiles> {
   const firstNeededZxid = (snapshots[0]?.zxid ?? 0n) + 1n
   // A log is named after its first transaction.
   const firstLogIndex = listing.logs.findLastIndex(({ zxid }) => zxid <= firstNeededZxid)
-  const logs = listing.logs.slice(Math.max(0, firstLogIndex))
-  const { directory: linkDirectory, remove } = await temporaryDirectory('zkops-backup-')
-  const replayDirectories = { snapshots: [linkDirectory], logs: logs.length === 0 ? [] : [linkDirectory] }
-  let bytes = 0
+  const paths = new Map<SourceFile, string>()
+  for (const file of [...snapshots, ...listing.logs.slice(Math.max(0, firstLogIndex))]) {
+    const path = await source.open(file)
+    if (path === undefined) return { paths, purged: file.name }
+    paths.set(file, resolve(path))
+  }
+  return { paths, purged: undefined }
+}
+
+/** The calls are synchronous, because with thousands of logs a trip to the thread pool costs more than each of them. */
+async function linkFiles({ paths }: ReplayFiles): Promise<Links> {
+  const { directory, remove } = await temporaryDirectory('zkops-backup-')
   try {
-    for (const file of [...snapshots, ...logs]) {
-      const path = await source.open(file)
-      if (path === undefined) return { directories: replayDirectories, bytes, purged: file.name, remove }
-      await symlink(resolve(path), join(linkDirectory, file.name))
-      bytes += (await stat(path).catch(() => undefined))?.size ?? 0
-    }
-    return { directories: replayDirectories, bytes, purged: undefined, remove }
+    for (const [{ name }, path] of paths) symlinkSync(path, join(directory, name))
   } catch (error) {
     await remove()
     throw error
   }
+  const hasLogs = paths.keys().some(({ kind }) => kind === 'log')
+  return { directories: { snapshots: [directory], logs: hasLogs ? [directory] : [] }, remove }
 }
 
 function toVerificationResult({ proof, findings }: ReplayResult, fromZxid: bigint): VerificationResult {

@@ -25,7 +25,7 @@ async function member() {
   })
   const source = await localSource({ directory }, READ_OPTIONS.signal)
   const [listing, open] = [await source.list(), vi.spyOn(source, 'open')]
-  const replay = new SourceReplay(source, READ_OPTIONS, async (places) => startEarlyReplay(places))
+  const replay = new SourceReplay(source, READ_OPTIONS, async (link) => startEarlyReplay(await link()))
   onTestFinished(() => replay.close())
   return {
     /** The pause lets the replay catch up. The results do not depend on whether it does. */

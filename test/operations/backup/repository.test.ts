@@ -223,7 +223,7 @@ describe('damage', () => {
         json: { damaged: [file.slice(repo.length + 1)] },
       })
       rmSync(file)
-      if (file.endsWith('.gz')) expect((await backup('verify', repo)).exitCode, file).toBe(1)
+      if (file.endsWith('.zst')) expect((await backup('verify', repo)).exitCode, file).toBe(1)
       writeFileSync(file, bytes)
     }
     expect((await backup('verify', repo)).exitCode).toBe(0)
@@ -283,7 +283,7 @@ test('an encrypted repository needs the identity only for its data', { tags: ['s
     await identityToRecipient(identity),
   )
   await create(repo, threeLogs())
-  for (const file of objectFiles(repo, /\.gz/)) expect(readFileSync(file, 'latin1')).toMatch(/^age-encryption.org\/v1/)
+  for (const file of objectFiles(repo, /\.zst/)) expect(readFileSync(file, 'latin1')).toMatch(/^age-encryption.org\/v1/)
   expect((await backup('create', repo, threeLogs(), '--recipient', await identityToRecipient(other))).code).toBe(
     'refused.encryption',
   )

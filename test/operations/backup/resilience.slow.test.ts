@@ -135,7 +135,7 @@ test('an archiver stores nothing while its repository is missing, and fails if i
   expect(existsSync(join(repo, 'timelines'))).toBe(false)
 }, 120_000)
 
-test.runIf(shouldTestWith('jq'))(
+test.runIf(shouldTestWith('jq') && shouldTestWith('zstd'))(
   'the manual procedure restores the backups of three members without zkops',
   async () => {
     const [discarded, next] = [writes(1, 10, 11), writes(2, 1, 6)]
@@ -151,7 +151,7 @@ test.runIf(shouldTestWith('jq'))(
       other,
       writeMember(join(root, 'a'), { logs: [all.slice(0, 7), all.slice(7), next.slice(0, 1), next.slice(1)] }),
     )
-    for (const file of objectFiles(other, /^manifests|\.gz$/)) renameSync(file, join(repo, file.slice(other.length)))
+    for (const file of objectFiles(other, /^manifests|\.zst$/)) renameSync(file, join(repo, file.slice(other.length)))
     const logged = async (until?: string): Promise<string[]> => {
       const { stdout } = await zkopsInProcess(['log', 'dump', await restoreByHand(repo, until), '--format', 'jsonl'])
       return stdout
@@ -173,6 +173,6 @@ test('missing objects are found by one listing, and the restore uses those that 
   expect(damage).toHaveLength(4)
   expect(damage).toContainEqual(expect.stringContaining('lacks 5 more objects'))
   expect(await restored(repo)).toEqual(namesOf(all))
-  for (const file of objectFiles(repo, /\.gz$/)) rmSync(file)
+  for (const file of objectFiles(repo, /\.zst$/)) rmSync(file)
   expect(await restored(repo)).toBe('input.damaged-object')
 })

@@ -1,10 +1,12 @@
 /* The backup commands on a repository in MinIO. */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ListObjectsV2Command } from '@aws-sdk/client-s3'
+import { ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3'
 import { expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../../helpers/cli/run.ts'
+import { objectFiles } from '../../helpers/commands/backup.ts'
 import { FIXTURES, FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { HAS_MINIO, startMinio } from '../../helpers/programs/minio.ts'
@@ -31,6 +33,32 @@ test.runIf(HAS_MINIO)('a backup is created, verified, read and restored', { time
   await minio.kill()
   expect((await zkops(['backup', 'ls', ...repository], { env })).exitCode).toBe(4)
 })
+
+test.runIf(HAS_MINIO && FULL)(
+  'a bucket with the objects of 0.8.0 takes new backups',
+  { timeout: 240_000 },
+  async () => {
+    await using minio = await startMinio()
+    const stored = join(FIXTURES, 'stored/backup-0.8.0/plain')
+    for (const file of objectFiles(stored)) {
+      const object = { Bucket: minio.bucket, Key: `prod${file.slice(stored.length)}`, Body: readFileSync(file) }
+      await minio.client.send(new PutObjectCommand(object))
+    }
+    const source = join(FIXTURES, '3.9.5/standalone')
+    const output = join(scratchDirectory(), 'restored')
+    for (const command of [
+      ['verify'],
+      ['create', source, '--timeline', '1'],
+      ['verify'],
+      ['restore', '--output', output, '--execute'],
+    ]) {
+      const args = ['backup', ...command, '--repo', `s3://${minio.bucket}/prod`]
+      const { exitCode, stderr } = await zkops(args, { env: minio.env })
+      expect(exitCode, `${command}: ${stderr}`).toBe(0)
+    }
+    expect((await zkops(['snapshot', 'diff', output, source])).exitCode).toBe(0)
+  },
+)
 
 test.runIf(HAS_MINIO && FULL)(
   'after an outage of MinIO and the loss of all disks, a restored ensemble serves what the client saw',

@@ -19,6 +19,12 @@ import { markAt, openLog, type Run, runsOf, Segment } from './records.ts'
 
 /** How long to wait for a running server to finish writing a record that looks damaged. */
 const WRITE_MS = 200
+/**
+ * Objects that end where the server's logs end can expire together with a snapshot. But each costs several requests,
+ * so among thousands of small logs, only the newest ones get an object of their own.
+ */
+const SEPARATE_LOGS = 64
+const JOINED_BYTES = 256 << 10
 
 /** Called with the last transaction that has been passed to an upload. It is not yet durable. */
 export type StoreListener = (zxid: bigint, listing: Listing) => Promise<void>
@@ -90,15 +96,15 @@ export class LogShipper {
   async ship(listing: Listing, deadline = Number.POSITIVE_INFINITY): Promise<LogPass> {
     const findings: Finding[] = []
     const { logs } = listing
-    for (;;) {
-      if (!(await this.#read(listing, deadline))) return { complete: false, isAtEnd: false, findings }
+    const stopped = { complete: false, isAtEnd: false, findings }
+    if (!(await this.#read(listing, deadline))) return stopped
+    for (const [index, log] of logs.entries()) {
+      if (log.zxid <= this.#logZxid) continue
       // A server completes a log before it creates the next, and the listing is older than the read.
-      const index = logs.findIndex(({ zxid }) => zxid > this.#logZxid)
-      if (index < 0) break
-      const log = logs[index]!
-      const next = logs[index + 1]
-      findings.push(...(await this.#leave(log.zxid, listing)))
-      await this.#enter(log, next)
+      if (!this.#joinsSegment(logs.length - index)) await this.#endSegment(listing)
+      findings.push(...(await this.#leave(log.zxid)))
+      await this.#enter(log, logs[index + 1])
+      if (!(await this.#read(listing, deadline))) return stopped
     }
 
     const damage = await this.#tailDamage(listing, deadline)
@@ -110,6 +116,10 @@ export class LogShipper {
     const claim = complete && hasLastRecord ? idleLink(previousRecord, listing) : undefined
     if (claim !== undefined) this.#target.store?.addIdleLink(claim)
     return { complete, isAtEnd: true, findings: [...findings, ...damage] }
+  }
+
+  #joinsSegment(remainingLogs: number): boolean {
+    return remainingLogs > SEPARATE_LOGS && (this.#segment?.rawBytes ?? 0) < JOINED_BYTES
   }
 
   /** Opens a log, or skips it if the next one starts before the records that are needed. */
@@ -195,11 +205,9 @@ export class LogShipper {
   }
 
   /** Closes the current log. Its end is examined only if the next log does not continue it. */
-  async #leave(nextLogZxid: bigint, listing: Listing): Promise<readonly Finding[]> {
+  async #leave(nextLogZxid: bigint): Promise<readonly Finding[]> {
     const log = this.#currentLog
     if (log === undefined) return []
-    // Objects that end where the server's logs end can expire together with a snapshot.
-    await this.#endSegment(listing)
     const end = nextLogZxid === this.#lastZxid + 1n ? undefined : await log.end(false)
     log.close()
     this.#currentLog = undefined

@@ -94,6 +94,10 @@ export class Segment {
     this.#maxMs = first.timeMs
   }
 
+  get rawBytes(): number {
+    return this.#upload.rawBytes
+  }
+
   accepts(zxid: bigint): boolean {
     return zxid === this.#last.zxid + 1n && this.#upload.rawBytes < MAX_SEGMENT_BYTES
   }
