@@ -13,10 +13,10 @@
 
 import { spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ROOT, run as runProgram } from '../helpers/cli/run.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 import { ROUTES } from '../helpers/hosts/route.ts'
 import { installTarball } from '../helpers/hosts/tarball.ts'
 import { type AgreementResult, runAgreement } from './agreement.ts'
@@ -139,31 +139,9 @@ async function pagerRun(plan: PagerPlan): Promise<PagerResult> {
   return result
 }
 
-async function runOnPods(plan: OperatorPlan): Promise<OperatorResult> {
-  const output = resolve(values.output, `operator-${plan.seed}`)
-  const env = { ZKOPS_TEST_FULL: '1', ZKOPS_TEST_OPERATOR: JSON.stringify({ plan, zkops, output }) }
-  const args = ['run', '--maxWorkers=1', 'test/faults/operator-pods.hosts.test.ts']
-  rmSync(`${output}.json`, { force: true })
-  const { stdout, stderr } = await runProgram(join(ROOT, 'node_modules/.bin/vitest'), args, { cwd: ROOT, env })
-  if (existsSync(`${output}.json`)) return JSON.parse(readFileSync(`${output}.json`, 'utf8'))
-  return {
-    plan,
-    outcome: 'test error',
-    detail: 'no result',
-    steps: [],
-    commands: [],
-    skipped: 0,
-    awaitedHost: false,
-    isRecoverable: true,
-    unnamedLosses: 0,
-    seconds: 0,
-    transcript: stdout + stderr,
-  }
-}
-
 async function operatorRun(plan: OperatorPlan): Promise<OperatorResult> {
   const record = recorder(`operator-${plan.seed}`)
-  const result = await (plan.platform === 'pods' ? runOnPods(plan) : runOperator(plan, { zkops, record }))
+  const result = await runOperator(plan, { zkops, record })
   save(`operator-${plan.seed}`, result)
   console.log(resultLine(result))
   return result

@@ -120,9 +120,7 @@ export class Hands {
   async #work(why: string, advice: string): Promise<Verdict | undefined> {
     const incident = this.#incident
     const text = `${why}: ${advice}`
-    // The runtime of the pods is a stand-in, which knows only the commands that zkops itself runs.
-    const printed = this.#plan.platform === 'pods' ? [] : printedCommands(advice)
-    const pasted = printed.filter(({ line, isRuledOut }) => !isRuledOut && !isZkops(line))
+    const pasted = printedCommands(advice).filter(({ line, isRuledOut }) => !isRuledOut && !isZkops(line))
     const lines = pasted.map(({ line }) => line)
     const lead = lines.length === 0 ? text : `${memberIn(text)}: ${advice.slice(0, advice.indexOf(lines[0]!))}`
     const faultsBefore = incident.openFaults

@@ -1,5 +1,4 @@
-/* The operator test on pods. The campaign runs its plans through this file, because the API server needs Vitest. */
-import { writeFileSync } from 'node:fs'
+/* One plan of the operator test on pods. */
 import { expect, test } from 'vitest'
 import { BY_INVENTORY } from '../helpers/hosts/route.ts'
 import { describeInFull } from '../helpers/hosts/suite.ts'
@@ -19,10 +18,7 @@ const DAMAGED: OperatorPlan = {
 
 describeInFull('an operator who has only kubectl', () => {
   test('recovers', { timeout: 1_200_000 }, async () => {
-    const { plan = DAMAGED, zkops, output } = JSON.parse(process.env.ZKOPS_TEST_OPERATOR ?? '{}')
-    const record = (transcript: string): void => output && writeFileSync(`${output}.log`, transcript)
-    const result = await runOperator(plan, { zkops, record })
-    if (output !== undefined) writeFileSync(`${output}.json`, JSON.stringify(result))
+    const result = await runOperator(DAMAGED)
     expect([result.outcome, result.detail], result.transcript).toEqual(['recovered', ''])
   })
 })

@@ -20,7 +20,7 @@ export const isKnownDown = (platform: PlatformState | undefined): boolean =>
 /** The command of a held pod. Older versions of BusyBox reject "infinity". */
 export const SLEEP = ['sleep', '2147483647']
 
-export const REPAIR_A_POD = 'zkops help repair-a-pod'
+export const REPAIR_A_POD = 'zkops help kubernetes'
 export const MEMORY_LIMIT_REMEDY = 'Raise the memory limit of the container, or lower the heap.'
 export const POD_READ_PERMISSIONS =
   'allow get on pods, statefulsets, configmaps, secrets and persistentvolumeclaims, and list on endpointslices and events'

@@ -34,7 +34,7 @@ function localInquiry(inquiry: Inquiry, code: string, evidence: Evidence): Inqui
   if (command === 'health check' && present !== undefined) return explanationOf(code)
   const readsFiles = command === 'data doctor' || command === 'snapshot du'
   if (hasHostAccess(evidence) && !readsFiles) return { command, args: savedFlags }
-  if (command === 'data doctor' && isPod(host!.id, evidence)) return { command: 'help', args: 'repair-a-pod' }
+  if (command === 'data doctor' && isPod(host!.id, evidence)) return { command: 'help', args: 'kubernetes' }
   // The paths in the log of a container do not exist on its host.
   const isContainer = hosts.some(({ id, container }) => id === host!.id && container)
   if (isContainer) return explanationOf(code)

@@ -151,6 +151,7 @@ const ROUTINES: readonly Routine[] = [
     /QuorumPeer (?:main|responder) thread exited|Not starting Read-only server|Have smaller server identifier/,
     /setLastSeenQuorumVerifier called with stale config|This leader is not the designated leader|Suggested leader/,
     /Got EOF exception while reading the digest|configuration znode missing|Last transaction was partial/,
+    /Got EOFException while reading the last processed zxid/,
     /Ignoring NoNodeException for path .* while removing ephemeral|Unexpected extra paths under session/,
     QUIET_SERVER,
     /Too busy to snap, skipping|Purge task|The socket is listening for the election accepted and it timed out/,

@@ -142,7 +142,7 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
   'refused.hold': {
     summary: 'The pods cannot be held.',
     cause: 'A permission is missing, a controller would revert the StatefulSet, or a lower pod cannot become ready.',
-    remedy: 'Follow the refusal, and run the command again. See "zkops help repair-a-pod".',
+    remedy: 'Follow the refusal, and run the command again. See "zkops help kubernetes".',
   },
   'refused.running-server': {
     summary: 'A running server is in the way.',

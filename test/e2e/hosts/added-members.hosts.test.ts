@@ -1,10 +1,11 @@
-/* A saved ensemble follows its membership. The servers, ssh, sudo, Docker and kubectl are real; the kubelet is a stand-in. */
+/* A saved ensemble follows its membership. The servers, ssh, sudo, Docker and Kubernetes are real. */
+
 import { expect, test } from 'vitest'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { composeFile, containersServe, startEngineHost } from '../../helpers/hosts/engine.ts'
+import { startSavedChart } from '../../helpers/hosts/kubernetes/saved-chart.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
-import { startPodCluster } from '../../helpers/hosts/pod-cluster.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const OPTIONS = { timeout: 1_200_000 }
@@ -88,15 +89,14 @@ describeInFull('a member that the inventory lacks', () => {
   })
 
   test('is reached in its pod', OPTIONS, async () => {
-    await using network = await startNetwork()
-    await using cluster = await startPodCluster(network, 'Parallel')
-    const { exits } = cluster
-    const saved = await exits(0, 'rm -f zkops.yaml; zkops init kubectl://zk-0 --execute')
+    await using cluster = await startSavedChart()
+    const { type } = cluster
+    const saved = await type('rm -f zkops.yaml; zkops init kubectl://zk-0 --execute')
     expect(saved).toContain('the chart or operator owns the membership')
-    await exits(0, "sed -i '/id: 3/d' zkops.yaml && ! grep zk-2 zkops.yaml")
+    await type("sed -i '/id: 3/d' zkops.yaml && ! grep zk-2 zkops.yaml")
 
-    expect(await exits(0, 'zkops health --verbose || :')).not.toContain('ssh')
-    expect(await exits(0, `zkops restart 3 ${RESTART}`)).toMatch(/delete pod.* zk-2/)
-    expect(await exits(0, 'zkops data ls --member 3')).toContain('snapshot')
+    expect(await type('zkops health --verbose || :')).not.toContain('ssh')
+    expect(await type(`zkops restart 3 ${RESTART}`)).toMatch(/delete pod.* zk-2/)
+    expect(await type('zkops data ls --member 3')).toContain('snapshot')
   })
 })

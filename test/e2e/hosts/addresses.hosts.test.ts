@@ -1,24 +1,16 @@
-/*
- * One address in place of a zkops.yaml. ZKOPS_TEST_PACKAGE selects the zkops. The kubelet and its images are stand-ins.
- * The servers, ssh, systemd, Docker, kubectl, the API server and the StatefulSet controller are real.
- */
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+/* One address in place of a zkops.yaml, with real ssh, systemd, Docker and Kubernetes. ZKOPS_TEST_PACKAGE selects the zkops. */
+
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { run } from '../../helpers/cli/run.ts'
-import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
-import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
 import { deployOnOneEngine } from '../../helpers/hosts/compose-project.ts'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
-import { startKubelet } from '../../helpers/hosts/kubelet.ts'
+import { installChart } from '../../helpers/hosts/kubernetes/chart.ts'
+import { startCluster } from '../../helpers/hosts/kubernetes/cluster.ts'
+import { crash } from '../../helpers/hosts/kubernetes/saved-chart.ts'
 import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
-import { serving } from '../../helpers/hosts/server.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
-import { until } from '../../helpers/hosts/until.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
-import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
 
 type Type = (line: string, exitCode?: number) => Promise<string>
 
@@ -119,23 +111,10 @@ describeInFull('one address', () => {
   })
 
   test('StatefulSet: the jobs, and a pod in a crash loop', { timeout: 1_200_000 }, async () => {
-    const cwd = scratchDirectory()
-    const api = await startApiServer(cwd)
-    await api.startControllers()
-    await using network = await startNetwork()
-    await using kubelet = await startKubelet(api, network, cwd, BITNAMI_IMAGE)
-    mkdirSync(join(cwd, 'bin'))
-    symlinkSync(join(PACKAGE, 'bin/run.js'), join(cwd, 'bin/zkops'))
-    const env = { ...api.env, PATH: `${cwd}/bin:${api.env.PATH}`, XDG_CONFIG_HOME: cwd, XDG_STATE_HOME: cwd }
-    const type: Type = async (line, expected = 0) => {
-      const { exitCode, stdout, stderr } = await run('sh', ['-c', line], { cwd, env })
-      expect(exitCode, `${line}\n${stdout}${stderr}`).toBe(expected)
-      return stdout + stderr
-    }
-    writeFileSync(join(cwd, 'set.json'), JSON.stringify(BITNAMI_STATEFULSET))
-    await type('kubectl apply -f set.json && kubectl wait --for=jsonpath={.status.readyReplicas}=3 --timeout=3m sts/zk')
-    await serving([0, 1, 2].map(kubelet.hostOf))
-    const witness = await startWitness(network, [1, 2, 3])
+    await using cluster = await startCluster({ nodes: 1 })
+    const { type } = cluster
+    await installChart(cluster)
+    const witness = await cluster.startWitness([1, 2, 3])
     const target = '-c kubectl://default/zk-1'
     await dailyJobs(type, target)
     for (const change of ['scale 5', 'reconfig add server.4=zk4 --install', 'reconfig enable']) {
@@ -144,14 +123,12 @@ describeInFull('one address', () => {
     await type('zkops ensemble status -c kubectl://zk-7', 4)
     await type('zkops ensemble status -c kubectl://other/zk-1', 4)
 
-    await kubelet.hostOf(1).must(': >/bitnami/zookeeper/data/version-2/currentEpoch')
-    await type('kubectl delete pod zk-1')
-    await until('it restarts', async () => /CrashLoopBackOff/.test(await type('kubectl get pod zk-1 -o json || :')))
-    await serving([0, 2].map(kubelet.hostOf))
+    await crash(cluster, ['zk-1'])
+    expect(await witness.writes(120_000)).toBe(true)
     expect(await type(`zkops ensemble status ${target}`, 1)).toMatch(/2 of 3 voters synced.*CrashLoopBackOff/s)
     await type('zkops init kubectl://zk-1 --inventory saved.yaml --execute')
     await type(`zkops data repair --hold --execute ${target}`)
-    await serving([0, 1, 2].map(kubelet.hostOf))
+    await cluster.serving()
     expect(await type('zkops ensemble status --inventory saved.yaml')).toContain('3 of 3 voters synced')
     await expectNothingLost(witness)
   })

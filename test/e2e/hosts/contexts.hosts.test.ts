@@ -1,99 +1,44 @@
-/*
- * One chart under two contexts, and a chart whose first container is a sidecar. kubectl, the API server, the StatefulSet
- * controller and the servers are real. The kubelet, the container runtime and the image are stand-ins.
- */
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+/* One chart under two contexts, and a chart whose first container is a sidecar, in a real cluster. */
 import { expect, test } from 'vitest'
-import { run } from '../../helpers/cli/run.ts'
-import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
-import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
-import { SIDECAR, startKubelet } from '../../helpers/hosts/kubelet.ts'
-import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
-import { serving } from '../../helpers/hosts/server.ts'
+import { type ChartValues, CLAIM, installChart } from '../../helpers/hosts/kubernetes/chart.ts'
+import { startCluster } from '../../helpers/hosts/kubernetes/cluster.ts'
+import { crash, killAfter } from '../../helpers/hosts/kubernetes/saved-chart.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
-import { until } from '../../helpers/hosts/until.ts'
-import { cachedProgram } from '../../helpers/programs/conda.ts'
-import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
 import { sampled } from '../../helpers/runner/sample.ts'
 
 const OPTIONS = { timeout: 1_800_000 }
-const DATA = '/bitnami/zookeeper/data'
+const SIDECAR = 'sidecar'
 /** The changes of a hold and a release, in their order. */
 const STEPS = [
   ...['annotate', 'OnDelete', '"sleep"', 'delete pod', 'original-containers":null'],
   ...['delete pod .*--now', 'patch .*"RollingUpdate"'],
 ]
 
-/**
- * Makes b the current context as soon as zkops contacts a cluster, so that each later step follows a switch. Kills the
- * process in VICTIM after a change whose arguments match KILL_AFTER.
- */
-const SWITCHING_KUBECTL = `#!/bin/sh
-real=${cachedProgram('kubectl')}
-case " $* " in *" config "*) exec "$real" "$@" ;; esac
-if mkdir "switched.$VICTIM" 2>/dev/null; then "$real" config use-context b >/dev/null; fi
-case " $* " in *" exec -i "* | *" --dry-run=server "*) exec "$real" "$@" ;; esac
-"$real" "$@" || exit
-if printf %s "$*" | grep -Eq -- "$KILL_AFTER"; then kill -9 "$VICTIM"; fi
-`
+/** Makes b the current context as soon as zkops contacts a cluster, so that each later step follows a switch. */
+const SWITCH = 'if mkdir "switched.$VICTIM" 2>/dev/null; then kubectl config use-context b >/dev/null; fi'
 
 /** Installs the chart once for each name, in a namespace and under a context of that name. The first one is current. */
-async function installCharts(names: readonly string[], chart: object = BITNAMI_STATEFULSET) {
-  const cwd = scratchDirectory()
-  const api = await startApiServer(cwd)
-  await api.startControllers()
-  for (const directory of ['bin', 'switching', ...names]) mkdirSync(join(cwd, directory))
-  symlinkSync(join(PACKAGE, 'bin/run.js'), join(cwd, 'bin/zkops'))
-  writeFileSync(join(cwd, 'switching/kubectl'), SWITCHING_KUBECTL, { mode: 0o755 })
-  writeFileSync(join(cwd, 'chart.json'), JSON.stringify(chart))
-  const PATH = `${cwd}/bin:${api.env.PATH}`
-  const env = { ...api.env, PATH, XDG_CONFIG_HOME: cwd, XDG_STATE_HOME: cwd, OCLIF_COLUMNS: '400' }
-  async function type(script: string, expected = 0, more: object = {}): Promise<string> {
-    const { exitCode, stdout, stderr } = await run('sh', ['-c', script], { cwd, env: { ...env, ...more } })
-    expect(exitCode, `${script}\n${stdout}${stderr}`).toBe(expected)
-    return stdout + stderr
-  }
-
+async function installCharts(names: readonly string[], values: ChartValues = {}) {
+  await using stack = new AsyncDisposableStack()
+  const cluster = stack.use(await startCluster({ nodes: 1 }))
+  const type = (line: string, exitCode = 0) => cluster.type(line, exitCode, { OCLIF_COLUMNS: '400' })
   for (const name of names)
     await type(`kubectl config set-context ${name} --cluster=test --user=test --namespace=${name}`)
   await type(`kubectl config use-context ${names[0]}`)
-  async function install(name: string) {
-    await type(`kubectl create namespace ${name} && kubectl -n ${name} create -f chart.json`)
-    const network = await startNetwork()
-    const kubelet = await startKubelet(api, network, join(cwd, name), BITNAMI_IMAGE, undefined, name)
-    await type(`kubectl -n ${name} wait --for=jsonpath={.status.readyReplicas}=3 --timeout=8m sts/zk`)
-    await serving([0, 1, 2].map(kubelet.hostOf))
-    return { network, kubelet }
-  }
-  const charts = await Promise.all(names.map(install))
-  const hostsOf = (name: string) => [0, 1, 2].map(charts[names.indexOf(name)]!.kubelet.hostOf)
+  await Promise.all(names.map((namespace) => installChart(cluster, { ...values, namespace })))
+  stack.move()
   return {
+    ...cluster,
     type,
-    hostsOf,
     /** Runs zkops while the context is switched to b, and kills it after `step`. */
-    killAfter: (step: string, command: string): Promise<string> =>
-      type(`sh -c 'export VICTIM=$$; exec ${command}'; exit $?`, 137, {
-        KILL_AFTER: step,
-        PATH: `${cwd}/switching:${PATH}`,
-      }),
+    killAfter: (step: string, command: string) => killAfter(cluster, step, command, SWITCH),
     /** The StatefulSet, the identities of its pods, and the names of their files. */
     async stateOf(name: string): Promise<readonly string[]> {
       const fields = '{.items[*].metadata.uid} {.items[0].metadata.annotations} {.items[0].spec}'
-      const files = hostsOf(name).map((host) => host.must(`find ${DATA} ! -name 'log.*' | sort`))
-      return Promise.all([type(`kubectl -n ${name} get sts,pods -o 'jsonpath=${fields}'`), ...files])
-    },
-    async crash(name: string, ordinal: number): Promise<void> {
-      await hostsOf(name)[ordinal]!.must(`: >${DATA}/version-2/currentEpoch; kill -9 $(cat /run/container/pid)`)
-      await until('it crashes', async () =>
-        (await type(`kubectl -n ${name} get pod zk-${ordinal} -o json`)).includes('CrashLoopBackOff'),
+      const files = ['zk-0', 'zk-1', 'zk-2'].map(async (pod) =>
+        (await cluster.pod(pod, name)).must(`find ${CLAIM}/data ! -name 'log.*' | sort`),
       )
-    },
-    async [Symbol.asyncDispose](): Promise<void> {
-      for (const { kubelet, network } of charts) {
-        await kubelet[Symbol.asyncDispose]()
-        await network[Symbol.asyncDispose]()
-      }
+      return Promise.all([type(`kubectl -n ${name} get sts,pods -o 'jsonpath=${fields}'`), ...files])
     },
   }
 }
@@ -152,14 +97,14 @@ describeInFull('two contexts and an inventory', () => {
     await type('zkops roll resume --execute')
 
     // This hold comes before the journal of the repair, and here only the namespace is switched.
-    await site.crash('a', 1)
+    await crash(site, ['zk-1'], 'a')
     const repair = 'zkops data repair --member 2 --hold --execute'
     await site.killAfter('original-containers":null', repair)
     await type('kubectl config use-context a && kubectl config set-context a --namespace=b')
     await type(
       `${/(?<=To switch, run: ).*|(?<=To return there, run ")[^"]*/.exec(await type(repair, 5))![0]} && ${repair}`,
     )
-    await serving(site.hostsOf('a'))
+    await site.serving('a')
     const elsewhere = `kubectl config use-context b && ${repair} --accept wrong-ensemble`
     expect(await type(elsewhere)).toContain('Nothing to do')
     expect(await site.stateOf('b')).toEqual(untouched)
@@ -168,12 +113,16 @@ describeInFull('two contexts and an inventory', () => {
 
 describeInFull('a sidecar as the first container', () => {
   test("the jobs and the hold use the server's container", OPTIONS, async () => {
-    const chart = structuredClone(BITNAMI_STATEFULSET)
-    const { containers } = chart.spec.template.spec
-    const server = { ...containers[0]!, ports: [{ containerPort: 2888 }] }
-    const sidecar = { name: SIDECAR, image: 'exporter', volumeMounts: server.volumeMounts }
-    Object.assign(containers, [sidecar, server])
-    await using site = await installCharts(['a'], chart)
+    await using site = await installCharts(['a'], {
+      edit({
+        template: {
+          spec: { containers },
+        },
+      }) {
+        const volumeMounts = [{ name: 'data', mountPath: CLAIM }]
+        containers.unshift({ name: SIDECAR, image: 'pause:1', volumeMounts })
+      },
+    })
     const { type } = site
     const target = '-c kubectl://zk-1'
     await type(`zkops backup create --repo backups ${target} && zkops data purge --execute ${target}`)
@@ -184,11 +133,11 @@ describeInFull('a sidecar as the first container', () => {
     await type(`zkops data purge -c 'kubectl://zk-1?container=${SIDECAR}'`, 2)
     expect(await type('zkops ensemble status -c kubectl://kafka', 4)).toContain('kubectl --context a -n a get pods')
 
-    await site.crash('a', 1)
+    await crash(site, ['zk-1'], 'a')
     const template = "kubectl get sts/zk -o 'jsonpath={.spec}'"
     const before = await type(template)
     await type(`zkops data repair --hold --execute ${target}`)
-    await serving(site.hostsOf('a'))
+    await site.serving('a')
     expect(await type(template)).toBe(before)
   })
 })

@@ -1,4 +1,5 @@
 /* Edits that only a new container or pod applies. The printed command is run, and the result is read from the servers. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
@@ -10,8 +11,8 @@ import {
   startEngineHost,
 } from '../../helpers/hosts/engine.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
+import { startSavedChart } from '../../helpers/hosts/kubernetes/saved-chart.ts'
 import { type Network, startNetwork } from '../../helpers/hosts/network.ts'
-import { startPodCluster } from '../../helpers/hosts/pod-cluster.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 
 const TIMEOUT_MS = 900_000
@@ -118,37 +119,32 @@ describeInFull('reconfig enable under Compose', () => {
   })
 })
 
-describeInFull('pods of a real StatefulSet controller, with a stand-in for the kubelet', () => {
+describeInFull('pods of a real cluster', () => {
   test('no pod is deleted while its claim is being deleted', OPTIONS, async () => {
-    await using network = await startNetwork()
-    await using cluster = await startPodCluster(network, 'Parallel')
-    const { exits } = cluster
-    expect(await exits(0, 'zkops health')).toMatch(/^not checked: .*reboot/m)
-    await exits(0, 'kubectl delete pvc data-zk-1 --wait=false')
+    await using cluster = await startSavedChart()
+    const { type } = cluster
+    expect(await type('zkops health')).toMatch(/^not checked: .*reboot/m)
+    await type('kubectl delete pvc data-zk-1 --wait=false')
 
-    await exits(0, 'zkops restart --member 1 --dry-run')
-    expect(await exits(2, 'zkops restart --all --execute 2>&1')).toContain('claim data-zk-1 is being deleted')
+    await type('zkops restart --member 1 --dry-run')
+    expect(await type('zkops restart --all --execute 2>&1', 2)).toContain('claim data-zk-1 is being deleted')
     const repair = 'zkops data repair --member 2 --remedy data.resync --hold --execute 2>&1'
-    expect(await exits(5, repair)).toContain('claim data-zk-1 is being deleted')
+    expect(await type(repair, 5)).toContain('claim data-zk-1 is being deleted')
   })
 
   test('an upgrade deletes no pod while the image is unchanged', OPTIONS, async () => {
-    await using network = await startNetwork()
-    await using cluster = await startPodCluster(network, 'Parallel')
-    const { exits } = cluster
-    const podIds = () => exits(0, "kubectl get pods -o 'jsonpath={..metadata.uid}'")
+    await using cluster = await startSavedChart()
+    const { type } = cluster
+    const podIds = () => type("kubectl get pods -o 'jsonpath={..metadata.uid}'")
     const before = await podIds()
     const upgrade = 'zkops upgrade --to 3.10.0 --accept java-version'
 
-    expect(await exits(5, `${upgrade} --execute 2>&1`)).toContain('Change the image in StatefulSet zk')
-    expect(await exits(5, 'zkops heap 96m 2>&1')).toContain('Kubernetes replaces the pods')
+    expect(await type(`${upgrade} --execute 2>&1`, 5)).toContain('Change the image in StatefulSet zk')
+    expect(await type('zkops heap 96m 2>&1', 5)).toContain('Kubernetes replaces the pods')
     expect(await podIds()).toBe(before)
 
-    await exits(
-      0,
-      `kubectl patch sts zk -p '{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'`,
-    )
-    await exits(0, "kubectl set image sts/zk '*=zookeeper:3.10.0'")
-    expect(await exits(0, `${upgrade} --dry-run`)).toContain('delete pod')
+    await type(`kubectl patch sts zk -p '{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'`)
+    await type("kubectl set image sts/zk '*=bitnami/zookeeper:3.10.0'")
+    expect(await type(`${upgrade} --dry-run`)).toContain('delete pod')
   })
 })

@@ -1,13 +1,13 @@
 /* The diagnosis answers the question that brought the operator, on real servers, units, containers and pods. */
+
 import { expect, test } from 'vitest'
 import { installRelease } from '../../../src/sandbox/install.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { deployLayout } from '../../helpers/hosts/deployments/deploy-layout.ts'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import { containersServe, SMALL_JVM, startEngineHost } from '../../helpers/hosts/engine.ts'
+import { startSavedChart } from '../../helpers/hosts/kubernetes/saved-chart.ts'
 import { RELEASES_DIR, startNetwork } from '../../helpers/hosts/network.ts'
-import { startPodCluster } from '../../helpers/hosts/pod-cluster.ts'
-import { serving } from '../../helpers/hosts/server.ts'
 import { describeInFull } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 
@@ -77,32 +77,25 @@ describeInFull('what brought the operator', () => {
   })
 
   test('a pod that was killed, and one that was replaced', OPTIONS, async () => {
-    await using network = await startNetwork()
-    await using cluster = await startPodCluster(network, 'Parallel')
-    const hosts = [0, 1, 2].map(cluster.hostOf)
-    const podHas = (pod: string, field: string, value: string) =>
-      until(`${pod} has ${field}`, async () => {
-        const path = `{.status.containerStatuses[0].${field}}`
-        return (await cluster.exits(0, `kubectl get pod ${pod} --ignore-not-found -o 'jsonpath=${path}'`)) === value
-      })
-    expect(await cluster.exits(0, DOCTOR)).not.toContain('Latest restart')
+    await using cluster = await startSavedChart()
+    expect(await cluster.type(DOCTOR)).not.toContain('Latest restart')
 
-    await cluster.exits(0, 'kubectl delete pod zk-0')
-    await podHas('zk-0', 'ready', 'true')
-    await serving(hosts)
-    const replaced = await cluster.exits(0, DOCTOR)
+    await cluster.type('kubectl delete pod zk-0')
+    await cluster.serving()
+    const replaced = await cluster.type(DOCTOR)
     expect(replaced).toMatch(/^Latest restart: .*server 1; pod zk-0 is new/m)
-    await cluster.exits(0, commandIn(replaced, 'for about an hour'))
+    await cluster.type(commandIn(replaced, 'for about an hour'))
 
-    await hosts[1]!.must('kill -9 $(pgrep -x java)')
-    await podHas('zk-1', 'restartCount', '1')
-    await serving(hosts)
-    // The stand-in for the kubelet has no memory limits, so the reason is a mock.
-    await podHas('zk-1', 'ready', 'true')
+    await (await cluster.pod('zk-1')).kill()
+    await cluster.shows('pod zk-1', /1\/1 +Running +1 /)
+    await cluster.serving()
+    expect(await cluster.type(DOCTOR, 1)).toMatch(/is over\n.*server 2 .*exit code 137, 1 restart/)
+
+    // The nodes enforce no memory limit, so the reason is a mock.
     const path = '/status/containerStatuses/0/lastState/terminated'
     const patch = JSON.stringify([{ op: 'replace', path, value: { reason: 'OOMKilled', exitCode: 137 } }])
-    await cluster.exits(0, `kubectl patch pod zk-1 --subresource=status --type=json -p '${patch}'`)
-    const output = await cluster.exits(1, DOCTOR)
+    await cluster.type(`kubectl patch pod zk-1 --subresource=status --type=json -p '${patch}'`)
+    const output = await cluster.type(DOCTOR, 1)
     expect(output).toMatch(
       /is over\n.*server 2 was killed by the OOM killer: .*\(OOMKilled, exit code 137, 1 restart\)/,
     )

@@ -8,6 +8,7 @@ import { resolveRelease } from '../../../src/sandbox/releases.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { ROOT } from '../cli/run.ts'
 import type { Host } from './host.ts'
+import { Pod } from './kubernetes/pod.ts'
 import { CLASS_ARCHIVES, RELEASES_DIR, startNetwork } from './network.ts'
 import { until } from './until.ts'
 
@@ -78,6 +79,8 @@ const probes = new WeakMap<Host, () => Promise<string | undefined>>()
 
 /** The mode that `srvr` reports on the host itself, or undefined if the server does not serve. */
 export function modeOf(host: Host): Promise<string | undefined> {
+  // A probe that stays would keep the network of a deleted pod.
+  if (host instanceof Pod) return host.mode()
   if (!probes.has(host)) probes.set(host, startProbe(host))
   return probes.get(host)!()
 }

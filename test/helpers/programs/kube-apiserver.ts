@@ -1,4 +1,4 @@
-/* A real Kubernetes API server with its own etcd, on loopback. No pods run unless a test adds the controllers and a kubelet. */
+/* A real Kubernetes API server with its own etcd, on loopback. No pods run. */
 import { spawn } from 'node:child_process'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -9,9 +9,7 @@ import { json } from 'node:stream/consumers'
 import { onTestFinished, vi } from 'vitest'
 import { type CliResult, run } from '../cli/run.ts'
 import { reservePorts } from '../servers/ports.ts'
-import { installProgram } from './conda.ts'
-
-const RELEASE = '1.34.3'
+import { kubernetesProgram } from './kubernetes.ts'
 
 export interface ApiServer {
   /** With these variables, the kubectl in PATH can only reach this server. */
@@ -19,15 +17,13 @@ export interface ApiServer {
   kubectl(...args: readonly string[]): Promise<CliResult>
   /** Calls the REST API below /api/v1, and returns the parsed response whatever its status. */
   call(method: string, path: string, body?: object): Promise<unknown>
-  /** Starts the real StatefulSet controller, and those that it depends on. */
-  startControllers(): Promise<void>
 }
 
 /** Starts the servers until the end of the current test. */
 export async function startApiServer(cwd: string): Promise<ApiServer> {
-  const etcd = await installProgram('etcd', 'etcd=3.4.16')
-  const apiServer = await installProgram('kube-apiserver', `kubernetes-server=${RELEASE}`)
-  const kubectl = await installProgram('kubectl', `kubernetes-client=${RELEASE}`)
+  const etcd = await kubernetesProgram('etcd')
+  const apiServer = await kubernetesProgram('kube-apiserver')
+  const kubectl = await kubernetesProgram('kubectl')
   const [client, peer, port] = await reservePorts(3)
   const [clientUrl, peerUrl] = [client, peer].map((one) => `http://127.0.0.1:${one}`)
   const [server, token] = [`https://127.0.0.1:${port}`, randomUUID()]
@@ -76,9 +72,6 @@ export async function startApiServer(cwd: string): Promise<ApiServer> {
     '--service-account-signing-key-file=accounts.key',
     '--service-account-issuer=https://127.0.0.1',
     '--disable-admission-plugins=ServiceAccount',
-    '--kubelet-preferred-address-types=InternalIP',
-    // The WebSocket of kubectl exec then reaches the kubelet unchanged, so its stand-in needs no SPDY.
-    '--feature-gates=TranslateStreamCloseWebsocketRequests=false',
   ])
   const env = {
     KUBECONFIG: kubeconfig,
@@ -94,14 +87,6 @@ export async function startApiServer(cwd: string): Promise<ApiServer> {
       const sent = request(`${server}/api/v1/${path}`, { method, headers, ca: readFileSync(certificate) })
       const [response] = await once(sent.end(body && JSON.stringify(body)), 'response')
       return json(response)
-    },
-    async startControllers() {
-      start(await installProgram('kube-controller-manager', `kubernetes-server=${RELEASE}`), [
-        `--kubeconfig=${kubeconfig}`,
-        '--leader-elect=false',
-        '--secure-port=0',
-        '--controllers=statefulset,disruption,garbagecollector,pvc-protection',
-      ])
     },
   }
   await vi.waitFor(

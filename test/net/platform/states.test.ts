@@ -28,7 +28,7 @@ test.each<[Pod['status'], string, string, RegExp]>([
     status('Running', { ...LOOPING, ...after('Error', 1) }),
     'down',
     'is in CrashLoopBackOff (exit code 1, 4 restarts)',
-    /repair-a-pod.*: kubectl logs zk-0 --previous$/,
+    /kubernetes.*: kubectl logs zk-0 --previous$/,
   ],
   [
     status('Running', { ...LOOPING, ...after('OOMKilled', 137) }),

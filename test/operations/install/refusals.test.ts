@@ -43,7 +43,7 @@ function site(id, survey = {}, files = {}) {
 test.each([
   ['docker exec -i zk-{id} sh -c', 'zkops help templates'],
   ['docker compose exec -T zk{id} sh -c', 'zkops help templates'],
-  ['kubectl exec -i {pod} -- sh -c', 'zkops help resize-a-statefulset'],
+  ['kubectl exec -i {pod} -- sh -c', 'zkops help kubernetes'],
   [null, 'no access to the host of server 2'],
 ])('no server is created through %s', (exec, text) => {
   expect(platformRefusal([executor(1), executor(2, exec)])?.why).toContain(text)

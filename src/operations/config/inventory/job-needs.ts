@@ -121,7 +121,7 @@ function needsReconfig({ host, server }: TriedMember, { hasLogin, remedies }: Jo
   const chown = configDirectoryCommand(host)
   const lead = chown === undefined ? 'Run' : `As root on the host, run "${chown}". Then run`
   if (setting('reconfigEnabled') !== 'true' && remedies.isChart) {
-    return 'the chart or operator owns the membership. See: zkops help resize-a-statefulset'
+    return 'the chart or operator owns the membership. See: zkops help kubernetes'
   }
   if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. ${lead}: ${remedies.enable}`
   if (hasLogin || setting('skipACL') === 'yes') return undefined

@@ -81,13 +81,14 @@ printf '%s\n' 'HostKey /etc/ssh/test_key' 'PasswordAuthentication no' 'UsePAM no
   'Subsystem sftp internal-sftp' "SetEnv PATH=$PATH" >/etc/ssh/sshd_config
 ip link set lo up
 
-nft -f - <<'RULES'
+cat >/etc/faults.nft <<'RULES'
 table inet faults {
   set cut { type ipv4_addr; flags dynamic; }
   chain input { type filter hook input priority 0; }
   chain output { type filter hook output priority 0; }
 }
 RULES
+nft -f /etc/faults.nft
 
 report_ready() { printf '%s\n' "$pid" ready; }
 [ -z "${SYSTEMD-}" ] || eval "$boot_systemd"

@@ -86,7 +86,10 @@ export async function applyChart({ operator }: Cluster, values: ChartValues = {}
   const { namespace = 'default' } = values
   const space = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [space, ...objectsOf(values)] })
-  await operator.must(`kubectl -n ${namespace} apply --server-side --field-manager=helm -f -`, { user: 'admin', input })
+  await operator.must(`kubectl -n ${namespace} apply --server-side --force-conflicts --field-manager=helm -f -`, {
+    user: 'admin',
+    input,
+  })
 }
 
 /** Applies the chart, and waits until its pods are updated and ready, and serve. */

@@ -7,9 +7,9 @@
  *   await installChart(cluster)                 // or deployGenerated(cluster)
  *   await cluster.type('zkops health -c kubectl://zk-0')
  */
+import { equal } from 'node:assert/strict'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from 'vitest'
 import { resolveRelease } from '../../../../src/sandbox/releases.ts'
 import { type CliResult, ROOT } from '../../cli/run.ts'
 import { kubernetesPrograms } from '../../programs/kubernetes.ts'
@@ -65,13 +65,11 @@ const ROLLOUT_TIMEOUT_MS = 600_000
 const POD_ADDRESSES = '192.0.2.128/25'
 
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  const network = await startNetwork()
-  try {
-    return clusterOf(network, ...(await bootHosts(network, options)))
-  } catch (error) {
-    await network[Symbol.asyncDispose]()
-    throw error
-  }
+  await using stack = new AsyncDisposableStack()
+  const network = stack.use(await startNetwork())
+  const hosts = await bootHosts(network, options)
+  stack.move()
+  return clusterOf(network, ...hosts)
 }
 
 async function bootHosts(
@@ -123,7 +121,7 @@ function clusterOf(network: Network, nodes: Host, operator: Host): Cluster {
     kubectl,
     async type(line, expected = 0, env = {}) {
       const { exitCode, stdout, stderr } = await shell(line, env)
-      expect(exitCode, `${line}\n${stdout}${stderr}`).toBe(expected)
+      equal(exitCode, expected, `${line} exited with ${exitCode}\n${stdout}${stderr}`)
       return stdout + stderr
     },
     async shows(args, pattern) {

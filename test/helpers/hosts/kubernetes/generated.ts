@@ -1,28 +1,27 @@
 /* The StatefulSet that `config generate --with kubernetes` writes, deployed and changed by the steps that it prints. */
-import { expect } from 'vitest'
+import { ok } from 'node:assert/strict'
 import { until } from '../until.ts'
 import type { Cluster } from './cluster.ts'
 
+const LOGIN = { ZKOPS_PASSWORD: 'test-password' }
 /** With these, the pods fit on nodes that share a small machine. */
 const SMALL = '--cores 1 --set preAllocSize=1024'
 
 /** The command that generates the files of `size` members into the directory `members`. */
 export function generateCommand(size: number, flags = ''): string {
   const servers = ['a', 'b', 'c', 'd', 'e'].slice(0, size).join(',')
-  return `zkops config generate --profile small --with kubernetes --name zk ${flags} --server ${servers} --output members`.replace(
-    '  ',
-    ' ',
-  )
+  const words = ['zkops config generate --profile small --with kubernetes --name zk', flags, `--server ${servers}`]
+  return `${words.filter(Boolean).join(' ')} --output members`
 }
 
 /** Runs a command of `config generate`, and returns its output. */
 export const generate = (cluster: Cluster, command: string): Promise<string> =>
-  cluster.type(`${command} ${SMALL} --execute`)
+  cluster.type(`${command} ${SMALL} --execute`, 0, LOGIN)
 
 /** The numbered next steps in an output. */
 export function stepsIn(output: string): string[] {
   const steps = [...output.slice(output.indexOf('Next steps:')).matchAll(/^ +\d+\. (.*)$/gm)].map(([, step]) => step!)
-  expect(steps, output).not.toEqual([])
+  ok(steps.length > 0, output)
   return steps
 }
 
@@ -33,7 +32,7 @@ export async function follow(cluster: Cluster, step: string): Promise<string> {
 
   const [, instruction, command] = /^(.*?): (.*)$/.exec(step)!
   if (command!.startsWith('zkops health')) return ''
-  if (command!.startsWith('zkops reconfig')) return cluster.type(`${command} --execute`)
+  if (command!.startsWith('zkops reconfig')) return cluster.type(`${command} --execute`, 0, LOGIN)
   if (!command!.includes('POD')) return cluster.type(command!)
 
   const named = instruction!.match(/zk-\d/g)!

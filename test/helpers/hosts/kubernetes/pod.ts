@@ -25,7 +25,8 @@ export class Pod extends Host {
 
   override spawn(line: string, options?: RunOptions): Running {
     const mounts = [...this.#volumes].map(([path, source]) => `mount --mkdir --bind ${source} ${path} && `).join('')
-    const script = `${mounts}exec nsenter -t "$(${this.#pidCommand} || echo 1)" -n sh -c ${quoted(line)}`
+    const script = `${mounts}if pid=$(${this.#pidCommand}); then set -- nsenter -t $pid -n; else set -- unshare -n; fi
+      exec "$@" sh -c ${quoted(`nft -f /etc/faults.nft; ${line}`)}`
     return this.#nodes.spawn(`exec unshare --mount sh -c ${quoted(script)}`, options)
   }
 

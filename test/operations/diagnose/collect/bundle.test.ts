@@ -185,7 +185,7 @@ test('a next command has not just run, and needs no zkops in a container', async
     return (await diagnoseFiles(bundle(changes))).findings.find((one) => one.source === 'log')!.next
   }
   expect(await nextFor('/logs/zk.log', failed)).toMatch(/^zkops data doctor /)
-  expect(await nextFor('kubectl logs --previous', failed)).toBe('zkops help repair-a-pod')
+  expect(await nextFor('kubectl logs --previous', failed)).toBe('zkops help kubernetes')
   expect(await nextFor('docker logs', failed)).toBe('zkops explain data.epoch-unreadable')
   expect(await nextFor('/logs/zk.log', recording('3.9.5', 'slow-fsync').zk2!)).not.toContain('health check')
 })

@@ -158,8 +158,10 @@ export class KubernetesDeployment implements Deployment {
   #upgradeSteps(change: ListChange): string[] {
     if (!isUpgrade(this.#inputs, change)) return []
     const { release } = this.#inputs
+    // The StatefulSet gets its new image only in the next step.
+    const onlyCheck = ['--accept', 'same-container', '--dry-run']
     return [
-      `Check the upgrade: ${shell('zkops', 'roll', 'upgrade', '--to', release.name, ...this.target, '--dry-run')}`,
+      `Check the upgrade: ${shell('zkops', 'roll', 'upgrade', '--to', release.name, ...this.target, ...onlyCheck)}`,
     ]
   }
 

@@ -8,6 +8,7 @@ import type { NewFile } from '../files.ts'
 import type { GenerateOptions } from '../generate.ts'
 import { isChanged } from '../output.ts'
 import type { DeploymentInputs } from './deployment.ts'
+import { podBackupSteps } from './pod-backup-steps.ts'
 
 const ALERTS = 'prometheus/alerts.yml'
 const ALERTS_STEP = `Load ${ALERTS} only once the members run with these files and the job reaches their client ports. For other ensembles, see "Prometheus" in zkops help monitoring.`
@@ -31,6 +32,15 @@ export function pendingJobSteps(
 
   const steps = [...copySteps(pendingFiles, inventory, ensemble)]
   if (onHosts && backup !== undefined && hasNewRepository) steps.push(repositoryStep(generated[0]!, backup))
+  if (backup !== undefined)
+    steps.push(
+      ...podBackupSteps(
+        { output, generated },
+        ensemble,
+        backup,
+        pendingFiles.map(({ name }) => name),
+      ),
+    )
   steps.push(...jobSteps(extras, hostMembers, output.directory, isPending))
   if (pendingFiles.some(({ name }) => name === ALERTS)) steps.push(ALERTS_STEP)
   return [...steps, ...nagiosSteps(pendingFiles, output.directory, ensemble)]

@@ -34,6 +34,10 @@ interface Repository {
   readonly directory: string | null
 }
 
+export const POD_BACKUP_DIRECTORY = 'kubernetes/backup'
+/** kubectl apply skips this extension, so the directory can be applied as a whole. */
+export const ARCHIVER_PATCH = `${POD_BACKUP_DIRECTORY}/sidecar.patch`
+
 const HOST_JOBS = { cron, timer }
 const CRON_PERIOD_MINUTES = 15
 const CRON_STAGGER_MINUTES = 5
@@ -105,6 +109,11 @@ function timer(inputs: JobInputs, { args, directory }: Repository): readonly New
   ]
 }
 
+/** The arguments with which `backup create` and `backup archive` read a pod's files into the repository. */
+export function archiverSource({ dataDir, logDir }: GeneratedMember['paths'], target: BackupTarget): readonly string[] {
+  return [dataDir, ...(logDir === null ? [] : ['--log-dir', logDir]), ...repositoryOf(target).args]
+}
+
 /** A directory repository is the claim NAME-backup, which the user provides and all pods share. */
 export function podBackupJobs({ name, paths, members }: ExtraInputs, target: BackupTarget): readonly NewFile[] {
   const { args, directory } = repositoryOf(target)
@@ -115,7 +124,7 @@ export function podBackupJobs({ name, paths, members }: ExtraInputs, target: Bac
   const dataMounts = Object.entries({ data: dataDir, log: logDir })
     .filter(([, mountPath]) => mountPath !== null)
     .map(([volume, mountPath]) => ({ name: volume, mountPath, subPath: volume, readOnly: true }))
-  const source = [dataDir, ...(logDir === null ? [] : ['--log-dir', logDir]), ...args]
+  const source = archiverSource(paths, target)
   const commands = { createArgs: source.join(' '), archiveArgs: JSON.stringify([...source, '--no-create']) }
   const sidecar = { name, mounts: JSON.stringify([...dataMounts, ...repoMounts]), volumes: JSON.stringify(claims) }
 
@@ -124,9 +133,11 @@ export function podBackupJobs({ name, paths, members }: ExtraInputs, target: Bac
   const cronJob = { name, repository: args.join(' '), mounts, volumes }
   const connect = members.map((_, ordinal) => `${podHost(name, ordinal)}:${members[0]!.line.client!.port}`).join(',')
   return [
-    // kubectl apply skips this extension, so the directory can be applied as a whole.
-    file('kubernetes/backup/sidecar.patch', rendered('kubernetes/backup-sidecar.yaml', { ...sidecar, ...commands })),
-    file('kubernetes/backup/cronjob.yaml', rendered('kubernetes/backup-cronjob.yaml', cronJob)),
-    file('kubernetes/backup/age-cronjob.yaml', rendered('kubernetes/backup-age-cronjob.yaml', { ...cronJob, connect })),
+    file(ARCHIVER_PATCH, rendered('kubernetes/backup-sidecar.yaml', { ...sidecar, ...commands })),
+    file(`${POD_BACKUP_DIRECTORY}/cronjob.yaml`, rendered('kubernetes/backup-cronjob.yaml', cronJob)),
+    file(
+      `${POD_BACKUP_DIRECTORY}/age-cronjob.yaml`,
+      rendered('kubernetes/backup-age-cronjob.yaml', { ...cronJob, connect }),
+    ),
   ]
 }

@@ -125,7 +125,8 @@ function manifestValues(
       image: imageOf(inputs),
       replicas: ids.length,
       ids: ids.join(' '),
-      cores: profile.cores,
+      // No node could run a pod that requests more than its cores.
+      cores: Math.min(profile.cores, inputs.facts.cores ?? profile.cores),
       confDir: paths.confDir,
       dataDir: paths.dataDir,
       logDir: paths.logDir ?? paths.dataDir,

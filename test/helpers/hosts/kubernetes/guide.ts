@@ -1,9 +1,25 @@
-/* Runs the commands of the guide that repairs a pod, as they are printed. */
+/* Runs the commands of the Kubernetes guide, as they are printed. */
 
 import { expect } from 'vitest'
-import type { CliResult } from '../cli/run.ts'
-import { commandsOfGuide } from '../documents/examples.ts'
-import type { RecordedPage } from '../documents/recorded-page.ts'
+import type { CliResult } from '../../cli/run.ts'
+import { codeBlocks, readPage } from '../../documents/examples.ts'
+import type { RecordedPage } from '../../documents/recorded-page.ts'
+
+export const GUIDE = 'docs/guides/kubernetes.md'
+
+/** The text of the guide from this heading to the next. */
+const sectionOf = (heading: string): string =>
+  readPage(GUIDE)
+    .split(/^##+ /m)
+    .find((section) => section.startsWith(`${heading}\n`))!
+
+export const commandsUnder = (heading: string): string[] =>
+  codeBlocks(sectionOf(heading))
+    .filter(({ language }) => language === undefined)
+    .flatMap(({ examples }) => examples.map(({ command }) => command))
+
+/** The first YAML block of a section. */
+export const yamlUnder = (heading: string): string => /```yaml\n(.*?)```/s.exec(sectionOf(heading))![1]!
 
 /** The first block of commands that zkops has printed for a hold or a release by hand. */
 export function printedCommands(output: string): string {
@@ -16,7 +32,7 @@ export function printedCommands(output: string): string {
  * Returns the output of all commands. `byHand` replaces --hold with the commands that the repair prints. With `page`, the
  * output must be what the guide shows.
  */
-export async function followGuide(
+export async function followRepair(
   shell: (script: string) => Promise<CliResult>,
   { byHand = false, page }: { byHand?: boolean; page?: RecordedPage } = {},
 ): Promise<string> {
@@ -33,9 +49,10 @@ export async function followGuide(
     return output
   }
 
-  const [diagnose, withoutHold, repair, ...checks] = commandsOfGuide('repair-a-pod')
+  const [diagnose, repair, ...checks] = commandsUnder('Repair a pod that crashes')
+  const withoutHold = repair.replace(' --hold', '')
   await follow(diagnose, 1)
-  const refusal = await follow(withoutHold, 5, '--execute')
+  const refusal = await run(`${withoutHold} --execute 2>&1`, 5)
   if (byHand) {
     await run(printedCommands(refusal), 0)
     await run(printedCommands(await run(`${withoutHold} --execute`, 1)), 0)
