@@ -19,7 +19,7 @@ import {
   podText,
   silentNodeState,
 } from './pod-state.ts'
-import { type Get, readTroubles } from './pod-troubles.ts'
+import { type Get, isReady, readTroubles } from './pod-troubles.ts'
 
 /** The state, or the error of the query. */
 type Reply = PlatformState | string
@@ -95,7 +95,7 @@ async function queryPod(container: Container, run: Run, isKubeletSilent: boolean
   const subject = podText(container, objectIn(config))
   if (object !== undefined) {
     if (isKubeletSilent) return silentNodeState(object, container, subject)
-    const troubles = await readTroubles([object], getter(command, run))
+    const troubles = await readTroubles(isReady(object) ? [] : [object], getter(command, run))
     return judgePod(object, container, subject, Date.now(), troubles.get(object))
   }
   if (!pod.problem?.includes('(NotFound)')) return pod.problem ?? UNREADABLE

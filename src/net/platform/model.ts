@@ -9,6 +9,8 @@ export interface PlatformState {
   readonly state: 'down' | 'held' | 'missing' | 'running' | 'unknown'
   /** @description The platform keeps restarting the container, which may be running at this moment. */
   readonly isCrashLoop?: true
+  /** @description The kubelet of the pod's node does not respond. */
+  readonly isNodeSilent?: true
   readonly reason: string
   readonly remedy: string
 }

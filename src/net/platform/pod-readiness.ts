@@ -25,7 +25,7 @@ export function isSettled(pod: Pod, servingSinceMs: number, nowMs: number): bool
   if (ready === undefined || pod.metadata?.deletionTimestamp !== undefined) return false
   const changedMs = Date.parse(ready.lastTransitionTime ?? '')
   if (ready.status === 'True') return nowMs > changedMs + PROPAGATION_MS
-  if (hasFailedWholeRun(pod, changedMs)) return true
+  if (hasEndedUnready(pod, changedMs)) return true
 
   const deadlines = (pod.spec?.containers ?? []).map(({ name, startupProbe, readinessProbe }) => {
     const firstProbeMs = startOf(pod, name) + Math.max(delayMs(startupProbe), delayMs(readinessProbe))
@@ -35,10 +35,10 @@ export function isSettled(pod: Pod, servingSinceMs: number, nowMs: number): bool
 }
 
 /** A container that its probes keep killing would otherwise get the time of a start again and again. */
-function hasFailedWholeRun({ status }: Pod, unreadySinceMs: number): boolean {
+function hasEndedUnready({ status }: Pod, unreadySinceMs: number): boolean {
   return (status?.containerStatuses ?? []).some(({ ready, lastState }) => {
-    const previousStartMs = Date.parse(lastState?.terminated?.startedAt ?? '')
-    return !ready && previousStartMs >= unreadySinceMs
+    const previousEndMs = Date.parse(lastState?.terminated?.finishedAt ?? '')
+    return !ready && previousEndMs > unreadySinceMs
   })
 }
 

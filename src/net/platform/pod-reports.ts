@@ -7,7 +7,7 @@ import { getter, type Run } from './ask.ts'
 import type { Container } from './container.ts'
 import type { EndpointSlice, Pod } from './kubernetes-objects.ts'
 import { type PodStart, readPodStarts } from './pod-start.ts'
-import { type PodTrouble, readTroubles } from './pod-troubles.ts'
+import { isReady, type PodTrouble, readTroubles } from './pod-troubles.ts'
 
 export interface PodReport {
   readonly container: Container
@@ -49,8 +49,9 @@ async function readNamespace(
     return containers.map((container) => ({ container, start: { needs: [], unread: pods } }))
 
   const slices = typeof sliceReply === 'string' ? undefined : sliceReply
+  const unreadyPods = pods.filter((pod) => !isReady(pod))
   const [troubles, starts] = await Promise.all([
-    readTroubles(pods, get),
+    readTroubles(unreadyPods, get),
     withStarts ? readPodStarts(pods, kubectl, run) : [],
   ])
   return containers.map((container) => {

@@ -74,7 +74,8 @@ const nodeRemedy = ({ spec }: Pod, { command }: Container): string =>
 export function silentNodeState(pod: Pod, container: Container, subject: string): PlatformState {
   return {
     state: 'unknown',
-    reason: `${subject} is on node ${pod.spec?.nodeName}, whose kubelet does not respond; the server may still run`,
+    isNodeSilent: true,
+    reason: `${subject} is on node ${pod.spec?.nodeName}, whose kubelet does not respond, but the server may still run`,
     remedy: nodeRemedy(pod, container),
   }
 }

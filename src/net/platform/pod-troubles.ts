@@ -1,4 +1,4 @@
-/* What the status of an unready pod does not say: its latest warning event, and whether its node still reports. */
+/* What the status of a pod does not say: its latest warning event, and whether its node still reports. */
 
 import type { Condition, KubernetesEvent, KubernetesNode, Pod } from './kubernetes-objects.ts'
 import { detailsText } from './model.ts'
@@ -16,16 +16,15 @@ export const conditionOf = ({ status }: Pod | KubernetesNode, type: string): Con
 
 export const isReady = (pod: Pod): boolean => conditionOf(pod, 'Ready')?.status === 'True'
 
-/** Has an entry for each unready pod. Events and nodes that may not be read are left out. */
+/** Events and nodes that may not be read are left out. */
 export async function readTroubles(pods: readonly Pod[], get: Get): Promise<ReadonlyMap<Pod, PodTrouble>> {
-  const unreadyPods = pods.filter((pod) => !isReady(pod))
-  if (unreadyPods.length === 0) return new Map()
-  const nodeNames = new Set(unreadyPods.flatMap(({ spec }) => spec?.nodeName ?? []))
+  if (pods.length === 0) return new Map()
+  const nodeNames = new Set(pods.flatMap(({ spec }) => spec?.nodeName ?? []))
   const [events, nodes] = await Promise.all([
     get<KubernetesEvent>('events', '--field-selector=type=Warning,involvedObject.kind=Pod'),
     nodeNames.size === 0 ? [] : get<KubernetesNode>('node', ...nodeNames),
   ])
-  return new Map(unreadyPods.map((pod) => [pod, troubleOf(pod, orNone(events), orNone(nodes))]))
+  return new Map(pods.map((pod) => [pod, troubleOf(pod, orNone(events), orNone(nodes))]))
 }
 
 const orNone = <T>(objects: readonly T[] | string): readonly T[] => (typeof objects === 'string' ? [] : objects)

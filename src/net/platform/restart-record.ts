@@ -2,12 +2,13 @@
 
 import type { Count, Int, IsoTime } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
-import { inspectContainer, isQueryError, objectIn, type Run } from './ask.ts'
+import { getter, inspectContainer, isQueryError, objectIn, type Run } from './ask.ts'
 import type { Container } from './container.ts'
 import type { InspectedContainer } from './container-state.ts'
 import type { Pod } from './kubernetes-objects.ts'
 import { detailsText, MEMORY_LIMIT_REMEDY } from './model.ts'
 import { containerName, terminationText } from './pod-state.ts'
+import { readTroubles, withWarning } from './pod-troubles.ts'
 
 export interface RestartRecord {
   /**
@@ -30,7 +31,11 @@ export async function readRestartRecord(container: Container, run: Run): Promise
   if (container.platform === 'kubernetes') {
     const output = await run(container.command('get', 'pod', container.name, '-o', 'json'))
     const pod = objectIn(output)
-    return pod === undefined ? unreadRecord(output.problem, podEventsAdvice(container)) : podRecord(pod, container)
+    if (pod === undefined) return unreadRecord(output.problem, podEventsAdvice(container))
+    const record = podRecord(pod, container)
+    if (record.kind !== 'exited') return record
+    const troubles = await readTroubles([pod], getter(container.command, run))
+    return { ...record, reason: withWarning(record.reason, troubles.get(pod)!) }
   }
   const inspected = await inspectContainer(container, run)
   if (inspected !== undefined && !isQueryError(inspected)) return containerRecord(inspected, container)

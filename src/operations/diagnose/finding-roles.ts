@@ -25,8 +25,9 @@ const STANDING_RISKS = new Set([
 /** Whether a finding describes the deployment rather than the outage. It is never the cause, but is always shown. */
 export const isStandingRisk = ({ code }: Pick<Draft, 'code'>): boolean => STANDING_RISKS.has(code)
 
-/** Whether Kubernetes keeps clients from a member that serves. */
-export const isUnreadyPod = ({ code }: Pick<Draft, 'code'>): boolean => code === 'health.pod-unready'
+/** Whether Kubernetes keeps clients from a member that may serve. */
+export const isUnreadyPod = ({ code, evidence }: Draft): boolean =>
+  code === 'health.pod-unready' || evidence?.nodeSilent === true
 
 const EXIT_VARIANTS = new Set(['exit', 'jvm-crash', 'killed', 'oom-killer'])
 

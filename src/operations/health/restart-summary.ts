@@ -4,6 +4,7 @@ import { memberKey } from '../../ensemble/overview.ts'
 import type { Answer, Proof } from '../../ensemble/preflight/answer.ts'
 import type { PendingChange } from '../../ensemble/preflight/pending.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
+import { podAddressOf } from '../../net/platform/pod-host.ts'
 import type { HealthView } from './view.ts'
 
 export interface MemberRestart {
@@ -34,11 +35,16 @@ export function pendingOf(member: ObservedMember, { local, nextStarts }: HealthV
   return [...settings, ...(nextStarts?.get(memberKey(member))?.pending ?? [])]
 }
 
+/** A check inside a pod sees the files of its server, but not the objects from which the next pod is made. */
+const isUnexaminedPod = (member: ObservedMember, { pods }: HealthView): boolean =>
+  podAddressOf(member.address.host) !== undefined && !pods?.has(memberKey(member))
+
 export function restartSummary(view: HealthView): RestartSummary {
   const members = view.members.map((member): MemberRestart => {
     const [proof = null] = answersOf(member, view).flatMap((one) => (one.answer === 'yes' && one.proof) || [])
     const facts = { member: memberKey(member), pending: pendingOf(member, view) }
     if (cannotRestart(member, view)) return { ...facts, answer: 'no', proof: null }
+    if (isUnexaminedPod(member, view)) return { ...facts, answer: 'unknown', proof: null }
     return { ...facts, answer: proof === null ? 'unknown' : 'yes', proof }
   })
   return { members }

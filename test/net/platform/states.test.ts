@@ -96,7 +96,7 @@ test.each<[Pod['status'], string, string, RegExp]>([
   [
     status('Unknown', LOOPING),
     'unknown',
-    'is on node n1, whose kubelet does not respond; the server may still run',
+    'is on node n1, whose kubelet does not respond, but the server may still run',
     /describe node n1$/,
   ],
   [{ phase: 'Running' }, 'unknown', 'reports no state for container zookeeper', /describe/],
@@ -104,7 +104,8 @@ test.each<[Pod['status'], string, string, RegExp]>([
 ])('a pod with %j is %s: it %s', (podStatus, state, what, remedy) => {
   const pod = { spec: SPEC, ...(podStatus && { status: podStatus }) }
   const isCrashLoop = what.startsWith('is in CrashLoopBackOff') || undefined
-  const verdict = { state, isCrashLoop, reason: `it ${what}`, remedy: expect.stringMatching(remedy) }
+  const isNodeSilent = what.includes('kubelet') || undefined
+  const verdict = { state, isCrashLoop, isNodeSilent, reason: `it ${what}`, remedy: expect.stringMatching(remedy) }
   expect(judgePod(pod, POD, 'it')).toEqual(verdict)
 })
 

@@ -19,3 +19,8 @@ test.each([
 ])('an ensemble with %s gets no such advice', (_, members) => {
   expect(adviceFor(members)).toBeUndefined()
 })
+
+test('an unready pod explains the lack of clients', () => {
+  const checks = [{ code: 'health.pod-unready', status: 'warning' }]
+  expect(noClientsAdvice({ members: [IDLE], checks }, { source: { kind: 'host' } })).toBeUndefined()
+})

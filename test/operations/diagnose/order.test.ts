@@ -48,3 +48,17 @@ test('each member has one warning not to stop it', () => {
   expect(codesOf([unsaved('1'), ofHealth])).toEqual(['health.next-start'])
   expect(codesOf([unsaved('2'), ofHealth])).toEqual(['data.save-tree', 'health.next-start'])
 })
+
+test.each([{ code: 'health.pod-unready' }, { code: 'health.member-unreachable', evidence: { nodeSilent: true } }])(
+  '$code of a pod precedes an earlier restart, and explains the Service',
+  (ofPod) => {
+    const common = { severity: 'warning', message: '', member: '1', source: 'health' } as const
+    const service = { code: 'health.service-unready', severity: 'error', message: '', source: 'health' } as const
+    const restart = { ...common, code: 'diagnose.fatal-error', source: 'host', past: true } as const
+    expect(orderDiagnosisFindings([], [service, { ...common, ...ofPod }], undefined, [restart])).toMatchObject([
+      ofPod,
+      { code: service.code, consequenceOf: ofPod.code },
+      restart,
+    ])
+  },
+)

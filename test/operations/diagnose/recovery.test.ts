@@ -50,6 +50,16 @@ test.each([
   ],
   ['two leaders with unknown lists', [LEADER, LEADER, FOLLOWER], SPLIT[1], ['zkops data compare', 'manual']],
   ['an emptied quorum', [{ ...LEADER, ...EMPTIED }, { ...FOLLOWER, ...EMPTIED }, LOOKING], undefined, [KEEP]],
+  [
+    'an unused ensemble whose leader cannot be queried',
+    [
+      { ...FOLLOWER, ...EMPTIED },
+      { ...FOLLOWER, ...EMPTIED },
+      { state: 'unknown', condition: 'unknown', hasData: undefined },
+    ],
+    [fault('health.member-unreachable', 3)],
+    ['manual'],
+  ],
   ['an emptied majority', [{ ...DOWN, hasData: false }, { ...DOWN, hasData: false }, DOWN], undefined, [KEEP]],
   [
     'a quorum with another history',

@@ -10,6 +10,7 @@ import type { HealthDetails } from '../../../src/operations/health/details.ts'
 import type { LocalFacts } from '../../../src/operations/health/local.ts'
 import type { Expectations } from '../../../src/operations/health/view.ts'
 import type { Severity } from '../../../src/support/finding.ts'
+import { recordedReports } from '../../helpers/fixtures/kubernetes.ts'
 
 /** What differs from a healthy ensemble of three with server 2 leading, the run before a minute ago. */
 export interface RuleCase {
@@ -57,11 +58,6 @@ export interface RuleCase {
 export const NOW = Date.parse('2026-11-25T12:00:00.000Z')
 const FAULT = no('membership', 'server 1 would start with another list', 'Restore it')
 const RISK = { answer: 'no', problem: 'a problem', remedy: 'Correct it.', evidence: {} } as const
-const pods = (status: string) => {
-  const conditions = [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }]
-  const report = { container: { name: 'zk-0', command: () => ({ text: '' }) }, pod: { status: { conditions } } }
-  return new Map(['1', '2', '3'].map((id) => [id, report]))
-}
 const DAY = 86_400_000
 const HOUR = 3_600_000
 
@@ -1014,10 +1010,10 @@ export const RULE_CASES: readonly RuleCase[] = [
   },
   { code: 'health.client-port', severity: 'error', clientPorts: tlsPorts('handshake', 'yes', 'yes') },
   { code: 'health.client-port', severity: 'warning', clientPorts: tlsPorts('mismatch', 'mismatch', 'mismatch') },
-  { code: 'health.pod-unready', severity: null, pods: pods('True') },
-  { code: 'health.pod-unready', severity: 'warning', pods: pods('False') },
-  { code: 'health.service-unready', severity: null, pods: pods('True') },
-  { code: 'health.service-unready', severity: 'error', pods: pods('False') },
+  { code: 'health.pod-unready', severity: null, pods: await recordedReports('healthy') },
+  { code: 'health.pod-unready', severity: 'warning', pods: await recordedReports('all-unready') },
+  { code: 'health.service-unready', severity: null, pods: await recordedReports('healthy') },
+  { code: 'health.service-unready', severity: 'error', pods: await recordedReports('all-unready') },
   { code: 'health.auth-failures', severity: null, ...handshakes(1, 0) },
   { code: 'health.auth-failures', severity: null, ...handshakes(100, 100) },
   { code: 'health.auth-failures', severity: 'error', ...handshakes(100, 3) },

@@ -76,6 +76,7 @@ const MEMBER = record({
     record({
       state: oneOf('down', 'held', 'missing', 'running', 'unknown'),
       isCrashLoop: optional(flag),
+      isNodeSilent: optional(flag),
       reason: text,
       remedy: text,
     }),

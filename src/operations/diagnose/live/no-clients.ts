@@ -7,6 +7,8 @@ import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { LiveCheck } from './live.ts'
 
+const UNREADY = /^health\.(?:pod|service)-unready$/
+
 /** The way to test the client port from outside, if the ensemble has no client and zkops may have missed the reason. */
 export function noClientsAdvice(
   { members, checks }: Pick<LiveCheck, 'members' | 'checks'>,
@@ -14,7 +16,7 @@ export function noClientsAdvice(
 ): string | undefined {
   const isPortUnchecked = checks.some(({ code, status }) => code === 'health.client-port' && status === 'unknown')
   const mayMissFirewall = source.kind === 'host' || isPortUnchecked
-  const isExplained = checks.some(({ code, status }) => code === 'health.service-unready' && status === 'critical')
+  const isExplained = checks.some(({ code, status }) => UNREADY.test(code) && status !== 'ok' && status !== 'unknown')
   if (!mayMissFirewall || isExplained || !members.every(({ isIdle }) => isIdle)) return undefined
 
   const member = members.find(({ host, clientPort }) => clientPort !== null && hostKind(host) === 'other')

@@ -36,7 +36,11 @@ export function historyChoice(
   evidence: Evidence,
 ): readonly Step[] | undefined {
   const dataHolders = members.filter((member) => !isEmptied(member))
-  const lacksMajority = leader === undefined && dataHolders.length > 0 && dataHolders.length <= members.length / 2
+  // Followers have the tree of their leader, even if that is empty and the leader cannot be queried.
+  const mayBeLeader = ({ condition }: MemberFacts): boolean =>
+    condition === 'unknown' && members.some(({ state }) => state === 'following')
+  const lacksMajority =
+    leader === undefined && !dataHolders.every(mayBeLeader) && dataHolders.length <= members.length / 2
   const isLeaderBehind = members.some((member) => isAheadOfLeader(member, leader))
   const mayQuorumLackData = isLeaderBehind || lacksMajority || dataHolders.some(({ isOverruled }) => isOverruled)
   if (!mayQuorumLackData) return conflictSteps(members, leader, faults, evidence)

@@ -3,7 +3,7 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { DETACHED_CONFIG } from '../../../ensemble/preflight/host-risks.ts'
 import { isJavaUpdate, pendingText } from '../../../ensemble/preflight/pending.ts'
-import type { Commands, Remedy } from '../../../ensemble/remedies.ts'
+import type { Commands } from '../../../ensemble/remedies.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { whileStopped } from '../../../support/advice.ts'
 import { allOf, configAndStartTime, memberNeed, onHost } from '../coverage.ts'
@@ -15,19 +15,23 @@ import { type HealthView, isEditedSince } from '../view.ts'
 import { nextStart } from './preflight.ts'
 
 const applyFile = ({ restart }: Commands): string => `Run "${restart}" off-peak, or restore the previous file.`
+const applyTemplate = ({ restart }: Commands): string => `Run "${restart}" off-peak, or restore the previous template.`
 
 const CORRECT_FIRST = 'Correct its next start before you restart it.'
 
 const PROPOSAL_GRACE_MS = 5 * 60_000
 
-function* pendingIssues(member: ObservedMember, { nextStarts, pods }: HealthView, apply: Remedy): Iterable<Issue> {
-  const pending = nextStarts?.get(memberKey(member))?.pending ?? []
+function* pendingIssues(member: ObservedMember, view: HealthView): Iterable<Issue> {
+  const pending = view.nextStarts?.get(memberKey(member))?.pending ?? []
   if (pending.length === 0) return
-  const isRollingOut = pods?.get(memberKey(member))?.start?.revision?.isAutomatic
+  const revision = view.pods?.get(memberKey(member))?.start?.revision
+  const isRollingOut = revision?.isAutomatic
+  const apply = revision === undefined ? applyFile : applyTemplate
+  const remedy = isRollingOut ? 'Wait for the rolling update of the StatefulSet.' : apply
   yield {
     severity: isRollingOut || pending.every(isJavaUpdate) ? 'info' : 'warning',
     message: `the next start changes ${pendingText(pending)}`,
-    remedy: isRollingOut ? 'Wait for the rolling update of the StatefulSet.' : apply,
+    remedy: cannotRestart(member, view) ? CORRECT_FIRST : remedy,
     evidence: { pending },
   }
 }
@@ -89,7 +93,7 @@ export const NEXT_START_RULES: readonly Rule[] = [
     *check(member, view) {
       const { local, knownProcess } = view
       const apply = cannotRestart(member, view) ? () => CORRECT_FIRST : applyFile
-      yield* pendingIssues(member, view, apply)
+      yield* pendingIssues(member, view)
       const { config = null, startedAtMs = null } = local.get(memberKey(member)) ?? {}
       if (config?.isDetached) {
         const remedy = 'Check the source of the mount with "zkops config lint FILE". A roll then applies it.'

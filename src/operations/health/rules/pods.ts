@@ -70,7 +70,7 @@ export const POD_RULES: readonly Rule[] = [
     summary: 'A member is serving, but its pod stays unready, so its Services send it no clients.',
     cause: 'A probe fails although the server works, another container of the pod is unready, or its node is lost.',
     evidence:
-      "The pod and its node. The message quotes the pod's latest warning event. The finding is a note until the probes have had their initial delay and one period to notice the server, unless the container has already been restarted without becoming ready.",
+      "The pod and its node. The message quotes the pod's latest warning event. The finding is a note until the probes have had their initial delay and one period to notice the server, unless the container was unready before its last restart too.",
     remedy: 'Correct the probe or the container that "kubectl describe pod" shows as failing.',
     source: 'the condition Ready of the pod that exec enters, its events and its node',
     needs: podNeed(({ pod }) => pod !== undefined),

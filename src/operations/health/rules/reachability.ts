@@ -59,7 +59,7 @@ function networkIssues(overview: Overview): readonly Issue[] {
         severity: isSynced && causeByDesign !== undefined ? 'info' : 'warning',
         member,
         message: memberStateText(memberName(member), `not reachable from here (${why}); ${state}`),
-        evidence: { countedByLeader: isSynced },
+        evidence: { countedByLeader: isSynced, nodeSilent: platform?.isNodeSilent },
         remedy: platform?.state === 'down' ? OTHER_CONTAINER : (platform?.remedy ?? routeRemedy),
       }
     })

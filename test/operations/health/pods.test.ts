@@ -1,0 +1,107 @@
+/* The rules for pods, on the recordings of a real cluster. */
+
+import { expect, test } from 'vitest'
+import { proven } from '../../../src/ensemble/preflight/proof.ts'
+import { checksOf } from '../../../src/operations/health/checks.ts'
+import { restartSummary } from '../../../src/operations/health/restart-summary.ts'
+import { RULES } from '../../../src/operations/health/rules/index.ts'
+import { type Replay, recordedReports } from '../../helpers/fixtures/kubernetes.ts'
+import type { MemberEdit, RuleCase } from './rule-cases.ts'
+import { findings, limits } from './rule-views.ts'
+
+const everyMember = (edit: MemberEdit): RuleCase['members'] => ({ 1: edit, 2: edit, 3: edit })
+const ofKind = (objects, wanted: string) => objects.filter(({ kind }) => kind === wanted)
+
+async function faultsIn(name: string, replay?: Replay, more: Partial<RuleCase> = {}) {
+  const { found } = findings({ ...more, pods: await recordedReports(name, replay) })
+  return found.filter(({ code, severity }) => code.endsWith('-unready') && severity !== 'info')
+}
+
+const PROBE =
+  /is not ready \(containers with unready status: \[zookeeper\]\); its latest warning is "Readiness probe failed: nc: not found"$/
+
+test.each<[string, Replay, (RegExp | string)[]]>([
+  ['healthy', {}, []],
+  ['one-unready', {}, [PROBE]],
+  ['one-unready', { denied: ['events', 'node', 'endpointslices'] }, [/pod zk-1 is not ready \(containers .*\)$/]],
+  ['all-unready', {}, [/^Service zk has no ready pod/, PROBE, PROBE, PROBE]],
+  ['all-unready', { denied: ['endpointslices'] }, [/^no pod is ready/, PROBE, PROBE, PROBE]],
+  ['wrong-selector', {}, [/^Service zk has no ready pod/]],
+])('judges %s with %j', async (name, replay, messages) => {
+  expect((await faultsIn(name, replay)).map(({ message }) => message)).toEqual(
+    messages.map((one) => expect.stringMatching(one)),
+  )
+})
+
+test('a server that responds on a lost node gets the name of that node', async () => {
+  const edit = (objects) => {
+    for (const condition of ofKind(objects, 'Pod')[2].status.conditions)
+      condition.lastTransitionTime = '2026-11-25T11:00:00Z'
+  }
+  expect(await faultsIn('lost-node', { edit })).toMatchObject([
+    {
+      message: expect.stringMatching(/the kubelet of node node2 does not respond$/),
+      remedy: expect.stringMatching(/describe node node2$/),
+    },
+  ])
+})
+
+test('pods get the time of a probe once their quorum has formed, unless they were unready before a restart', async () => {
+  const members = everyMember({ metrics: { uptime: 1000 } })
+  expect(await faultsIn('all-unready', {}, { members })).toEqual([])
+  expect(await faultsIn('killed', {}, { members })).toMatchObject([{ code: 'health.pod-unready', member: '1' }])
+})
+
+test('a pod that is ending, or whose member has no leader, is not reported as unready', async () => {
+  const edit = (objects) => {
+    for (const { metadata } of ofKind(objects, 'Pod')) metadata.deletionTimestamp = '2026-11-25T12:00:30Z'
+  }
+  expect(await faultsIn('all-unready', { edit })).toEqual([])
+  expect(await faultsIn('all-unready', {}, { members: everyMember({ answer: { state: 'looking' } }) })).toEqual([])
+})
+
+test('the Service of one pod of an ensemble is no outage', async () => {
+  const edit = (objects) => {
+    for (const slice of ofKind(objects, 'EndpointSlice')) {
+      slice.endpoints = slice.endpoints.filter(({ targetRef }) => targetRef.name === 'zk-1')
+    }
+  }
+  expect(await faultsIn('one-unready', { edit })).toMatchObject([{ code: 'health.pod-unready' }])
+})
+
+test.each([
+  [[], ['ok', 'ok']],
+  [['endpointslices'], ['ok', 'unknown']],
+  [['pod'], ['unknown', 'unknown']],
+])('if the Role denies %j, the checks are %j', async (denied, statuses) => {
+  const { view, found } = findings({ pods: await recordedReports('healthy', { denied }) })
+  const { checks, toCheckMore } = checksOf(
+    view,
+    RULES.filter(({ code }) => code.endsWith('-unready')),
+    limits,
+    found,
+  )
+  expect(checks.map(({ status }) => status)).toEqual(statuses)
+  expect(toCheckMore?.includes('list on endpointslices') ?? false).toBe(denied.length > 0)
+})
+
+test.each([
+  ['OnDelete', 'warning'],
+  ['RollingUpdate', 'info'],
+])('with %s, a pending revision is a %s', async (type, severity) => {
+  const edit = (objects) =>
+    (ofKind(objects, 'StatefulSet')[0].spec.updateStrategy = { type, rollingUpdate: { partition: 0 } })
+  const pods = await recordedReports('pending', { edit })
+  const { running, next } = pods.get('1')!.start!.revision!
+  const { found } = findings({ pods, pending: [{ subject: 'revision', running, next }] })
+  expect(found).toMatchObject([{ code: 'health.restart-pending', severity }])
+})
+
+test('without kubectl, pods are not checked, their restart is not proven, and the advice is not ssh', () => {
+  const members = { 1: { address: { host: 'zk-0.zk-headless' } } }
+  const { view, found } = findings({ members, nextStart: { ...proven('unchanged'), question: 'start', server: 1 } })
+  const { checks, toCheckMore } = checksOf(view, RULES, limits, found)
+  expect(checks.find(({ code }) => code === 'health.pod-unready')!.status).toBe('unknown')
+  expect(toCheckMore).toBe('pass --connect kubectl://zk-0 on a machine with kubectl')
+  expect(restartSummary(view).members[0]!.answer).toBe('unknown')
+})
