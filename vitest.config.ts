@@ -4,6 +4,7 @@ import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { LONG_SCENARIOS } from './test/helpers/runner/long-scenarios.ts'
 import { type UnitFile, unitFiles } from './test/helpers/runner/tiers.ts'
 
 const SANDBOX_PORTS = fileURLToPath(new URL('test/helpers/runner/sandbox-ports.cjs', import.meta.url))
@@ -52,6 +53,9 @@ class Shuffled extends BaseSequencer {
 /** Vitest ignores --sequence.shuffle.files if a sequencer is configured. */
 const isShuffled = process.argv.some((word) => word.startsWith('--sequence.shuffle'))
 
+const isFull = process.env.ZKOPS_TEST_FULL === '1'
+const LEFT_TO_FULL = isFull ? [] : LONG_SCENARIOS.map((path) => `!${path}`)
+
 const common = {
   // The mode is part of the key of the module cache, which all tiers share.
   mode: 'test',
@@ -61,7 +65,7 @@ const common = {
   // Every new or growing WebAssembly memory starts a full garbage collection. These flags make them rarer and cheaper.
   execArgv: ['--single-threaded-gc', '--no-incremental-marking', '--max-semi-space-size=64'],
   // The full tier runs many more cases in the same tests.
-  testTimeout: process.env.ZKOPS_TEST_FULL === '1' ? 240_000 : 60_000,
+  testTimeout: isFull ? 240_000 : 60_000,
   hookTimeout: 300_000,
   env: {
     NO_COLOR: '1',
@@ -118,7 +122,7 @@ const allTiers = (): TestProjectInlineConfiguration[] => [
     test: {
       ...common,
       name: 'servers',
-      include: ['test/**/*.server.test.ts'],
+      include: ['test/**/*.server.test.ts', ...LEFT_TO_FULL],
       // Each worker may run a whole ensemble, but often waits for an election or a timeout.
       maxWorkers: workers(1.5),
       sequence: { groupOrder: 1 },
@@ -132,7 +136,7 @@ const allTiers = (): TestProjectInlineConfiguration[] => [
     test: {
       ...common,
       name: 'hosts',
-      include: ['test/**/*.hosts.test.ts'],
+      include: ['test/**/*.hosts.test.ts', ...LEFT_TO_FULL],
       maxWorkers: workers(1),
       sequence: { groupOrder: 2 },
       testTimeout: 600_000,

@@ -61,15 +61,15 @@ describeInFull.each(Object.keys(SITES))('%s', (layout) => {
     await using site = await startSite(layout, 4, { release: '3.8' })
     const { type, kubectl } = site
     for (const command of commandsUnder('Change a setting or the release')) await type(command)
-    const image = await kubectl("get sts/zk -o 'jsonpath={..image}'")
-    const wrong = { spec: { template: { spec: { containers: [{ name: 'zookeeper', image: `${image}.99` }] } } } }
-    await kubectl(`patch sts/zk --field-manager=helm -p '${JSON.stringify(wrong)}'`)
-    await site.shows('pod zk-2', /ImagePull/)
-    expect(await type(HEALTH, 1)).toMatch(/2 of 3 voters synced.*zookeeper:3\.8\.99/s)
-    const [save, read] = commandsUnder('Save the evidence')
-    for (const command of [save, read]) expect(await type(command, 1)).toMatch(/Likely cause\n.*server 3.*3\.8\.99/)
-
-    await site.deploy({ release: '3.9' })
+    await site.deploy({ release: '3.9' }, async () => {
+      const image = await kubectl("get sts/zk -o 'jsonpath={..image}'")
+      const wrong = { spec: { template: { spec: { containers: [{ name: 'zookeeper', image: `${image}.99` }] } } } }
+      await kubectl(`patch sts/zk --field-manager=helm -p '${JSON.stringify(wrong)}'`)
+      await site.shows('pod zk-2', /ImagePull/)
+      expect(await type(HEALTH, 1)).toMatch(/2 of 3 voters synced.*zookeeper:3\.8\.99/s)
+      const [save, read] = commandsUnder('Save the evidence')
+      for (const command of [save, read]) expect(await type(command, 1)).toMatch(/Likely cause\n.*server 3.*3\.8\.99/)
+    })
     expect((await site.expectIntact()).match(/ 3\.9\.\d+ /g)).toHaveLength(3)
 
     await site.deploy({ maxClientCnxns: 77 })

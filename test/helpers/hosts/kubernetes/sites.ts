@@ -1,6 +1,7 @@
 /* The two ways in which a site installs and changes its StatefulSet, each as the guide describes it. */
 import { parse } from 'yaml'
 import { RecordedPage } from '../../documents/recorded-page.ts'
+import { until } from '../until.ts'
 import { applyChart, type ChartValues, installChart } from './chart.ts'
 import type { Cluster } from './cluster.ts'
 import { follow, generate, generateCommand, stepsIn } from './generated.ts'
@@ -13,8 +14,8 @@ export interface Wanted {
   readonly hasBackups?: boolean
 }
 
-/** Deploys what is wanted, on top of all earlier calls, and waits until the pods serve. */
-export type Deploy = (wanted: Wanted) => Promise<void>
+/** Deploys what is wanted, on top of all earlier calls, and waits until the pods serve. `blunder` precedes the apply. */
+export type Deploy = (wanted: Wanted, blunder?: () => Promise<void>) => Promise<void>
 
 const BACKUP_CLAIM = `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: zk-backup},
   spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}}`
@@ -22,7 +23,7 @@ const createBackupClaim = ({ type }: Cluster) => type(`echo '${BACKUP_CLAIM}' | 
 
 function generatedSite(cluster: Cluster): Deploy {
   let all: Wanted = {}
-  return async (wanted) => {
+  return async (wanted, blunder) => {
     const isFirst = Object.keys(all).length === 0
     all = { ...all, ...wanted }
     const { size = 3, release, maxClientCnxns = 60, hasBackups } = all
@@ -30,6 +31,7 @@ function generatedSite(cluster: Cluster): Deploy {
     const printed = await generate(cluster, generateCommand(size, flags))
     if (isFirst) new RecordedPage(GUIDE).expectOutput(generateCommand(3), printed)
     for (const step of stepsIn(printed)) {
+      if (step.startsWith('Apply all')) await blunder?.()
       await (step.startsWith('Create the claim zk-backup') ? createBackupClaim(cluster) : follow(cluster, step))
     }
     // The guide's commands run next to the inventory.
@@ -45,10 +47,11 @@ function chartSite(cluster: Cluster): Deploy {
     spec.containers.push(...sidecars)
     spec.volumes.push(...extraVolumes)
   }
-  return async (wanted) => {
+  return async (wanted, blunder) => {
     const isFirst = Object.keys(all).length === 0
     all = { ...all, ...wanted }
     if (wanted.hasBackups) await createBackupClaim(cluster)
+    await blunder?.()
     await applyChart(cluster, {
       replicaCount: all.size,
       tag: all.release,
@@ -73,6 +76,6 @@ export async function installBystander(cluster: Cluster): Promise<() => Promise<
   })
   const pod = await cluster.pod('zk-0', 'other')
   const fields = '{.items[*].metadata.uid} {.items[*].metadata.generation} {..restartCount}'
-  return async () =>
-    `${await cluster.kubectl(`-n other get sts,pods -o 'jsonpath=${fields}'`)} ${/Zxid.*/.exec(await pod.ask('srvr'))}`
+  const zxid = () => until('the bystander responds', async () => /Zxid.*/.exec(await pod.ask('srvr'))?.[0])
+  return async () => `${await zxid()} ${await cluster.kubectl(`-n other get sts,pods -o 'jsonpath=${fields}'`)}`
 }
