@@ -85,6 +85,14 @@ export async function create(repo: string, ...args: string[]) {
   return result
 }
 
+/** Backs up one log for each transaction. Several backups are needed, because one would join the older logs. */
+export async function createWithOneObjectEach(repo: string, member: string, txns: readonly Txn[]): Promise<void> {
+  const logsPerBackup = 60
+  for (let count = 0; count < txns.length; count += logsPerBackup) {
+    await create(repo, writeMember(member, { logs: txns.slice(0, count + logsPerBackup).map((one) => [one]) }))
+  }
+}
+
 /** The restorable ranges of all timelines, each as `timeline: from-to`. */
 export async function ranges(repo: string): Promise<string[]> {
   const { timelines = [] } = (await backup('ls', repo)).json

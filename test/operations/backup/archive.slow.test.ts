@@ -13,6 +13,7 @@ import { log, record } from '../../helpers/builders/log.ts'
 import {
   backup,
   create,
+  createWithOneObjectEach,
   hex,
   namesOf,
   objectFiles,
@@ -124,15 +125,14 @@ test('retries while the repository cannot be written, and stops for another ense
 
 test('an index replaces many manifests, and expire deletes them', async () => {
   const txns = writes(1, 1, 130)
-  writeMember(member, { logs: txns.map((one) => [one]) })
-  await create(repo, member)
-  const [first] = objectFiles(repo, /^manifests/)
+  await createWithOneObjectEach(repo, member, txns)
+  const created = objectFiles(repo, /^manifests/)
   await withRepository({ repo }, {}, async (repository) => {
     const catalog = await new Catalog(repository).refresh()
     const { snapshots, logs, links } = catalog.content(1)
     for (const one of logs) await catalog.commit('archive', { snapshots, links, logs: [one] })
   })
-  rmSync(first!)
+  for (const manifest of created) rmSync(manifest)
   const replaced = objectFiles(repo, /^manifests.*archive\.json/)
   expect(replaced).toHaveLength(130)
   const archiver = start()

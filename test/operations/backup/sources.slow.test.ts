@@ -16,6 +16,7 @@ import { zkops } from '../../helpers/cli/run.ts'
 import {
   backup,
   create,
+  createWithOneObjectEach,
   namesOf,
   READ_OPTIONS,
   ranges,
@@ -145,8 +146,8 @@ test('only the backup that finds a gap warns about it', async () => {
 
 test('a backup indexes the older manifests of earlier ones', async () => {
   const txns = writes(1, 1, 150)
-  const member = writeMember(join(root, 'a'), { logs: txns.map((one) => [one]) })
-  await create(repo, member)
+  const member = join(root, 'a')
+  await createWithOneObjectEach(repo, member, txns)
   const manifests = () =>
     withRepository({ repo }, {}, async (repository) => (await new Catalog(repository).refresh()).manifests.size)
   await withRepository({ repo }, {}, async (repository) => {
