@@ -4,6 +4,7 @@
  * role.
  */
 
+import { Contenders } from './contenders.ts'
 import type { Tenures } from './events.ts'
 import type { Occupant, TrackedNode, Tracker } from './tracker.ts'
 
@@ -12,6 +13,8 @@ interface Group {
   readonly tracker: Tracker
   readonly key: string
   readonly nodes: Map<string, TrackedNode>
+  /** Set for a wait queue, and then holds the tenures. */
+  readonly contenders: Contenders | undefined
   tenures: Tenures
 }
 
@@ -34,10 +37,9 @@ export class TrackedGroups {
       tracker.observe?.(path)
       const key = tracker.groupOf(path, session !== null, data?.length ?? 0)
       if (key === undefined || tracker.accepts?.(node) === false) continue
-      const group = groupsByKey.getOrInsertComputed(key, () => ({ tracker, key, nodes: new Map(), tenures: new Map() }))
+      const group = groupsByKey.getOrInsertComputed(key, () => emptyGroup(tracker, key))
       retainedNode ??= { ...node, data: copyData(data) }
-      group.nodes.set(path, retainedNode)
-      this.#touchedGroups.add(group)
+      this.#putNode(group, retainedNode)
       joinedGroups.push(group)
     }
     if (joinedGroups.length === 0) return
@@ -50,6 +52,7 @@ export class TrackedGroups {
       const session = group.nodes.get(path)?.session ?? null
       if (session !== null) this.#pathsBySession.get(session)?.delete(path)
       group.nodes.delete(path)
+      group.contenders?.remove(path)
       this.#touchedGroups.add(group)
     }
     this.#groupsByPath.delete(path)
@@ -57,8 +60,7 @@ export class TrackedGroups {
 
   updateData(path: string, data: Uint8Array | null): void {
     for (const group of this.#groupsByPath.get(path) ?? []) {
-      group.nodes.set(path, { ...group.nodes.get(path)!, data: copyData(data) })
-      this.#touchedGroups.add(group)
+      this.#putNode(group, { ...group.nodes.get(path)!, data: copyData(data) })
     }
   }
 
@@ -73,16 +75,26 @@ export class TrackedGroups {
   }
 
   /** Replaces the tenures of the changed groups and of those that depend on them, and drops the empty groups. */
-  updateTenures(nextTenures: (group: Group, occupants: readonly Occupant[]) => Tenures): void {
+  updateTenures(nextTenures: (group: Group, occupants: readonly Occupant[], before: Tenures) => Tenures): void {
     for (const group of [...this.#touchedGroups]) this.#touchDependents(group)
     for (const group of this.#touchedGroups) {
-      const { tracker, key, nodes } = group
+      const { tracker, key, nodes, contenders } = group
       const groupsByKey = this.#groupsByTracker.get(tracker)!
-      const occupants = tracker.occupants(key, [...nodes.values()], (otherKey) => groupsByKey.get(otherKey)?.nodes)
-      group.tenures = nextTenures(group, occupants)
+      const evaluate = (candidates: readonly TrackedNode[], before: Tenures): Tenures => {
+        const occupants = tracker.occupants(key, candidates, (otherKey) => groupsByKey.get(otherKey)?.nodes)
+        return nextTenures(group, occupants, before)
+      }
+      if (contenders === undefined) group.tenures = evaluate([...nodes.values()], group.tenures)
+      else contenders.update(evaluate)
       if (nodes.size === 0) groupsByKey.delete(key)
     }
     this.#touchedGroups.clear()
+  }
+
+  #putNode(group: Group, node: TrackedNode): void {
+    group.nodes.set(node.path, node)
+    group.contenders?.put(node)
+    this.#touchedGroups.add(group)
   }
 
   #touchDependents({ tracker, key }: Group): void {
@@ -92,6 +104,11 @@ export class TrackedGroups {
       if (isDependent(otherGroup.key)) this.#touchedGroups.add(otherGroup)
     }
   }
+}
+
+function emptyGroup(tracker: Tracker, key: string): Group {
+  const contenders = tracker.hasWaitQueue ? new Contenders() : undefined
+  return { tracker, key, nodes: new Map(), contenders, tenures: new Map() }
 }
 
 /** The data of a transaction is a view of a buffer that the next batch overwrites, so retained data must be copied. */

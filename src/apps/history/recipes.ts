@@ -65,6 +65,7 @@ export function lockTracker(): Tracker {
       curatorSemaphoreQueues.add(queuePath)
       return queuePath
     },
+    hasWaitQueue: true,
     occupants(group, nodes) {
       const contenders = nodes.map(parseContenderCached)
       const isKazooSemaphore = group.endsWith(KAZOO_LOCK_SUFFIX)
@@ -93,6 +94,7 @@ export function electionTracker(electionPath: string | undefined): Tracker {
       const isExplicitPath = parentPath(path) === electionPath && contender.mode === 'exclusive' && !contender.readWrite
       return contender.role === 'election' || isExplicitPath ? parentPath(path) : undefined
     },
+    hasWaitQueue: true,
     occupants: (group, nodes) =>
       toOccupants('elections', group, 'leader', lockWaitQueue(nodes.map(parseContenderCached))),
   }
@@ -106,6 +108,7 @@ export function yarnLatchTracker(): Tracker {
   return {
     groupOf: (path, isEphemeral) =>
       isEphemeral && isYarnLatch(path) && parseContender(baseName(path)) ? parentPath(path) : undefined,
+    hasWaitQueue: true,
     occupants: (group, nodes) => toOccupants('yarn', group, 'active', lockWaitQueue(nodes.map(parseContenderCached))),
   }
 }

@@ -21,7 +21,7 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
   const vacancies: Vacancies = new Map()
 
   const emitTransitions = (change: Change): void => {
-    groups.updateTenures(({ tracker, nodes, tenures: before }, occupants) => {
+    groups.updateTenures(({ tracker, nodes }, occupants, before) => {
       const exists = (path: string): boolean => nodes.has(path)
       return transition({ before, occupants, change, exists, vacancies }, (event) => emit(event, tracker))
     })

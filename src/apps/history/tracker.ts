@@ -64,6 +64,8 @@ export interface Tracker {
   groupOf(path: string, isEphemeral: boolean, dataBytes: number): string | undefined
   /** Returns false to ignore a new znode because of its data. */
   accepts?(node: TrackedNode): boolean
+  /** Set if `occupants` follows recipes/wait-queue.ts. It then gets only the znodes whose role may have changed. */
+  readonly hasWaitQueue?: boolean
   /** `nodesOf` returns the znodes of another group of this tracker, by path. */
   occupants(group: string, nodes: readonly TrackedNode[], nodesOf: GroupLookup): readonly Occupant[]
   /** Selects the other groups whose occupants can change with this one. */

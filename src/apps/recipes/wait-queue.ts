@@ -15,8 +15,12 @@ export interface WaitQueue<T> {
 }
 
 /** Since Curator 5.5, a writer's re-entrant read lock has the writer's sequence number. Creation order breaks ties. */
+export function compareEntries(a: WaitQueueEntry, b: WaitQueueEntry): number {
+  return compareText(a.sequence, b.sequence) || Number(a.czxid - b.czxid)
+}
+
 export function inOrder<T extends WaitQueueEntry>(entries: readonly T[]): T[] {
-  return entries.toSorted((a, b) => compareText(a.sequence, b.sequence) || Number(a.czxid - b.czxid))
+  return entries.toSorted(compareEntries)
 }
 
 /**
