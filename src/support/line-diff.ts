@@ -19,7 +19,9 @@ export function lineDiff(before: readonly string[], after: readonly string[]): D
   while (suffixLength < maxSuffix && before.at(-1 - suffixLength) === after.at(-1 - suffixLength)) suffixLength++
   const changedBefore = before.slice(prefixLength, before.length - suffixLength)
   const changedAfter = after.slice(prefixLength, after.length - suffixLength)
-  const changes = diffArrays(changedBefore, changedAfter, { maxEditLength: MAX_EDITS })
+  // The ranges begin with different lines, so these have no line in common and need no search.
+  const isTrivial = changedBefore.length * changedAfter.length <= 1
+  const changes = isTrivial ? undefined : diffArrays(changedBefore, changedAfter, { maxEditLength: MAX_EDITS })
   if (changes === undefined) return [...withSign('-', changedBefore), ...withSign('+', changedAfter)]
   return changes.flatMap(({ added, removed, value }) => {
     if (added) return withSign('+', value)

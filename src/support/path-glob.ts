@@ -5,8 +5,11 @@
  */
 export function pathGlob(pattern: string): (path: string) => boolean {
   const tokens = tokensOf(pattern)
+  const literals = literalsOf(tokens)
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: This loop runs for each character of every path, so its state stays in local variables.
   return (path) => {
+    // Most paths lack one of the literal parts, and a search for those is faster than the loop below.
+    for (const literal of literals) if (!path.includes(literal)) return false
     let at = 0
     let token = 0
     // The backtracking point for the last star of each kind: the next token, and the end of the star's match.
@@ -74,6 +77,16 @@ function tokensOf(pattern: string): readonly number[] {
     }
   }
   return tokens
+}
+
+/** The runs of characters between the wildcards. The last comes first, because paths differ most at their ends. */
+function literalsOf(tokens: readonly number[]): readonly string[] {
+  const literals = ['']
+  for (const token of tokens) {
+    if (token < 0) literals.unshift('')
+    else literals[0] += String.fromCharCode(token)
+  }
+  return literals.filter((literal) => literal !== '')
 }
 
 function starsAt(pattern: string, start: number): number {

@@ -56,7 +56,10 @@ export const TOP = 10
 
 /** Computes the usage of a subtree, with all listed children in memory. Throws the errors of `requireFound`. */
 export async function diskUsage(source: TreeSource, options: DiskUsageOptions): Promise<DiskUsage> {
-  const usage = await lazyDiskUsage(source, options)
+  return materializeUsage(await lazyDiskUsage(source, options))
+}
+
+export function materializeUsage(usage: LazyDiskUsage): DiskUsage {
   return { ...usage, ...materialize(usage) }
 }
 

@@ -7,6 +7,7 @@ import { treeArguments } from '../../input/tree-arguments.ts'
 import { duSnapshot } from '../../operations/snapshot/du.ts'
 import { diskUsageText, screenUsageText } from '../../render/snapshot/du.ts'
 import { type UsageJson, usageJson } from '../../render/znode/json.ts'
+import { materializeUsage } from '../../znodes/disk-usage.ts'
 
 const DEFAULT_TOP = 10
 
@@ -40,11 +41,12 @@ export default class SnapshotDu extends ZkopsCommand {
       top: flags.top ?? defaultTop,
       ncdu: flags.ncdu === undefined ? undefined : { file: flags.ncdu, version: this.config.version },
     })
-    const { style, isTTY } = this.stdoutTerminal
-    this.print(
-      isTTY ? screenUsageText(result.usage, style, flags.top !== undefined) : diskUsageText(result.usage, style),
-    )
-    if (!this.jsonEnabled()) this.reportAfterOutput(result.findings)
+    if (!this.jsonEnabled()) {
+      const { style, isTTY } = this.stdoutTerminal
+      const usage = materializeUsage(result.usage)
+      this.print(isTTY ? screenUsageText(usage, style, flags.top !== undefined) : diskUsageText(usage, style))
+      this.reportAfterOutput(result.findings)
+    }
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) => {
       const { snapshotDuPage } = await import('../../render/html/snapshot-du.ts')
       return snapshotDuPage(result, pageInfo)

@@ -163,6 +163,7 @@ class HistoryScan {
 
   /** Applies one record, and appends those of its events that are within the window and the limit. */
   private appendEvents(events: HistoryEvent[], batch: HistoryBatch, row: number): void {
+    if (this.eventCount >= this.limit) this.znodes.stopCopyingValues()
     const location = { file: batch.log.file, offset: recordOffset(batch, row) }
     for (const event of this.znodes.apply(txnAt(batch, row), location)) {
       if (!this.isInWindow(event.zxid, event.timeMs)) continue

@@ -12,13 +12,14 @@
  * the least recently set values are evicted and counted.
  */
 
+import type { NodeKind } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { type AppliedOp, appliedOps, OP } from '../../formats/txnlog/ops.ts'
 import type { AclList, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import { aclPool } from './acl-pool.ts'
 import { type Cause, sessionEnd, type ZnodeEvent, type ZnodeState } from './znode-events.ts'
-import { immutableFields, type KnownZnode, traitsOf, ZnodeStates } from './znode-states.ts'
+import { KnownZnode, ZnodeStates } from './znode-states.ts'
 
 export interface WatchOptions {
   readonly watched: (path: string) => boolean
@@ -37,6 +38,7 @@ export interface RecordLocation {
 const KEPT_BYTES = 64 << 20
 /** The version that every reconfig logs. */
 const RECONFIG_VERSION = -1
+const NOT_COPIED = new Uint8Array()
 
 /** A data version that did not increase, which means that the logs contain changes that the servers discarded. */
 export interface VersionRegression {
@@ -54,6 +56,7 @@ export class WatchedZnodes {
   private readonly options: WatchOptions
   private readonly states: ZnodeStates
   private readonly internAcl = aclPool()
+  private copiesValues = true
   private hasSeenCreateOrDelete = false
   private firstRegression: VersionRegression | null = null
 
@@ -64,26 +67,28 @@ export class WatchedZnodes {
 
   /** Applies a transaction and returns its changes in order. */
   apply(txn: Txn, location: RecordLocation): ZnodeEvent[] {
-    const { zxid, timeMs, session, cxid, type } = txn.header
-    const head = { zxid, timeMs, session, cxid, ...location }
-    if (type === OP.closeSession) {
-      return this.closeSession(txn).map((change) => ({ ...head, type, inMulti: false, ...change }))
+    const { header } = txn
+    if (header.type === OP.closeSession) {
+      return this.closeSession(txn).map((change) => eventOf(change, header.type, header, location, false))
     }
-    const inMulti = type === OP.multi
-    const ops = appliedOps(type, txn.body)
+    const ops = appliedOps(header.type, txn.body)
     const events: ZnodeEvent[] = []
     let pathsDeletedByMulti: ReadonlySet<string> | undefined
     for (const op of ops) {
-      const change = this.applyOperation(op, txn.header)
+      const change = this.applyOperation(op, header)
       if (change === undefined) continue
       // The cause `multi` marks a delete inside a multi. `withParent` says that the same multi deletes the parent too,
       // as a recursive delete does. The set is built only when such a delete is watched.
       if (change.cause === 'multi') pathsDeletedByMulti ??= deletedPaths(ops)
       const withParent = change.cause === 'multi' && pathsDeletedByMulti!.has(parentPath(change.path))
-      const event = { ...head, type: op.type, inMulti, ...change }
-      events.push(withParent ? { ...event, withParent } : event)
+      events.push(eventOf(change, op.type, header, location, withParent))
     }
     return events
+  }
+
+  /** For a caller that only counts the remaining events. Their values are then empty, and everything else is exact. */
+  stopCopyingValues(): void {
+    this.copiesValues = false
   }
 
   /** The first version that did not increase. */
@@ -121,9 +126,9 @@ export class WatchedZnodes {
       case 'createTTL':
         return this.create(path, body, header.session)
       case 'setData':
-        return this.update(path, 'data', { ...this.dataFields(body.data), version: body.version }, header.zxid)
+        return this.updateData(path, body.data, body.version, header.zxid)
       case 'setACL':
-        return this.update(path, 'acl', { acl: this.internAcl(body.acl), aversion: body.version }, header.zxid)
+        return this.updateAcl(path, this.internAcl(body.acl), body.version)
       case 'delete':
         if (type === OP.deleteContainer) return this.remove(path, cleanupCause)
         return this.remove(path, () => (header.type === OP.multi ? 'multi' : 'explicit'))
@@ -143,38 +148,48 @@ export class WatchedZnodes {
   private create(path: string, body: CreateBody, session: bigint): Change {
     this.hasSeenCreateOrDelete = true
     // If the znode is still known, these logs lack the record that deleted it.
-    const unrecordedEnd = this.states.has(path)
-    const state = { ...this.dataFields(body.data), version: 0, acl: this.internAcl(body.acl), aversion: 0 }
-    const traits = initialTraits(body, session)
-    this.states.put(path, { ...state, ...traits })
-    const change = { path, change: 'created', ...traits, before: null, after: state } as const
-    return unrecordedEnd ? { ...change, unrecordedEnd } : change
+    const unrecordedEnd = this.states.drop(path) !== undefined
+    const node = this.states.startChange(path)
+    this.setData(node, body.data, 0)
+    node.acl = this.internAcl(body.acl)
+    node.aversion = 0
+    node.kind = kindOf(body)
+    if (node.kind === 'ephemeral') node.owner = session
+    if (body.kind === 'createTTL') node.ttlMs = body.ttlMs
+    const after = stateOf(node)
+    this.states.endChange(path, node)
+    return { path, change: 'created', node, before: null, after, unrecordedEnd }
   }
 
   private remove(path: string, causeOf: (node: KnownZnode) => Cause): Change {
     this.hasSeenCreateOrDelete = true
-    const node = this.states.drop(path)
-    // The event has the traits at its top level, so they are left out of the previous state.
-    const { kind, owner, ttlMs, ...before } = node
-    return { path, change: 'deleted', cause: causeOf(node), ...traitsOf(node), before, after: null }
+    const node = this.states.drop(path) ?? new KnownZnode()
+    return { path, change: 'deleted', node, before: stateOf(node), after: null, cause: causeOf(node) }
   }
 
-  private update(path: string, change: 'data' | 'acl', changedFields: ZnodeState, zxid: bigint): Change {
-    const storedNode = this.states.current(path)
-    this.noteRegression(path, zxid, storedNode.version, changedFields.version)
-
-    // A skipped version means that changes are missing from the logs, so only what cannot change is still known.
-    const isConsecutive =
-      isNextVersion(storedNode.version, changedFields.version) &&
-      isNextVersion(storedNode.aversion, changedFields.aversion)
-    const oldNode = isConsecutive ? storedNode : immutableFields(storedNode)
-    const newNode = { ...oldNode, ...changedFields }
-    this.states.put(path, newNode)
-    return { path, change, ...traitsOf(newNode), before: fieldsOf(oldNode, changedFields), after: changedFields }
+  private updateData(path: string, data: Uint8Array | null, version: number, zxid: bigint): Change {
+    const node = this.states.startChange(path)
+    this.noteRegression(path, zxid, node.version, version)
+    if (!isNextVersion(node.version, version)) node.forgetContents()
+    const before = dataStateOf(node)
+    this.setData(node, data, version)
+    const after = dataStateOf(node)
+    this.states.endChange(path, node)
+    return { path, change: 'data', node, before, after }
   }
 
-  private noteRegression(path: string, zxid: bigint, from: number | undefined, to: number | undefined): void {
-    if (from === undefined || to === undefined || to === RECONFIG_VERSION) return
+  private updateAcl(path: string, acl: AclList, aversion: number): Change {
+    const node = this.states.startChange(path)
+    if (!isNextVersion(node.aversion, aversion)) node.forgetContents()
+    const before = { acl: node.acl, aversion: node.aversion }
+    node.acl = acl
+    node.aversion = aversion
+    this.states.endChange(path, node)
+    return { path, change: 'acl', node, before, after: { acl, aversion } }
+  }
+
+  private noteRegression(path: string, zxid: bigint, from: number | undefined, to: number): void {
+    if (from === undefined || to === RECONFIG_VERSION) return
     if (to <= from) this.firstRegression ??= { path, zxid, from, to }
   }
 
@@ -185,40 +200,74 @@ export class WatchedZnodes {
     return this.options.watched(path) ? path : undefined
   }
 
-  private dataFields(bytes: Uint8Array | null): Pick<ZnodeState, 'data' | 'dataBytes'> {
-    const dataBytes = bytes?.length ?? null
-    if (!this.options.data) return { dataBytes }
+  private setData(node: KnownZnode, data: Uint8Array | null, version: number): void {
+    node.version = version
+    node.dataBytes = data?.length ?? null
+    if (!this.options.data) return
     // Copy the data, because the batch's buffer is reused.
-    return { data: bytes === null ? null : bytes.slice(), dataBytes }
+    node.data = data && (this.copiesValues ? data.slice() : NOT_COPIED)
   }
 }
 
-type Change = Pick<
-  ZnodeEvent,
-  'path' | 'change' | 'cause' | 'unrecordedEnd' | 'kind' | 'owner' | 'ttlMs' | 'version' | 'before' | 'after'
->
+interface Change extends Pick<ZnodeEvent, 'path' | 'change' | 'cause' | 'unrecordedEnd' | 'before' | 'after'> {
+  /** The znode after the change, or before its deletion. */
+  readonly node: KnownZnode
+}
 
 type CreateBody = TxnBody & { readonly acl: AclList; readonly data: Uint8Array | null }
 
-function initialTraits(body: TxnBody, session: bigint): ReturnType<typeof traitsOf> {
-  if (body.kind === 'createContainer') return { kind: 'container', version: 0 }
-  if (body.kind === 'createTTL') return { kind: 'ttl', ttlMs: body.ttlMs, version: 0 }
-  if (body.kind === 'create' && body.ephemeral) return { kind: 'ephemeral', owner: session, version: 0 }
-  return { kind: 'persistent', version: 0 }
+/** Names every field, so that all events have one shape. Spreading the parts takes several times as long. */
+function eventOf(
+  { path, change, cause, unrecordedEnd, node, before, after }: Change,
+  type: number,
+  header: TxnHeader,
+  { file, offset }: RecordLocation,
+  withParent: boolean,
+): ZnodeEvent {
+  return {
+    zxid: header.zxid,
+    timeMs: header.timeMs,
+    session: header.session,
+    cxid: header.cxid,
+    file,
+    offset,
+    type,
+    inMulti: header.type === OP.multi,
+    path,
+    change,
+    cause,
+    withParent: withParent || undefined,
+    unrecordedEnd: unrecordedEnd || undefined,
+    kind: node.kind,
+    owner: node.owner,
+    ttlMs: node.ttlMs,
+    version: node.version,
+    before,
+    after,
+  }
+}
+
+function stateOf({ data, dataBytes, version, acl, aversion }: KnownZnode): ZnodeState {
+  return { data, dataBytes, version, acl, aversion }
+}
+
+function dataStateOf({ data, dataBytes, version }: KnownZnode): ZnodeState {
+  return { data, dataBytes, version }
+}
+
+function kindOf(body: CreateBody): NodeKind {
+  if (body.kind === 'createContainer') return 'container'
+  if (body.kind === 'createTTL') return 'ttl'
+  return body.kind === 'create' && body.ephemeral ? 'ephemeral' : 'persistent'
 }
 
 function cleanupCause({ kind }: KnownZnode): Cause {
   return kind === 'container' || kind === 'ttl' ? kind : 'container-or-ttl'
 }
 
-/** Whether `after` can be the next version. Versions overflow like a Java int. */
-function isNextVersion(before: number | undefined, after: number | undefined): boolean {
-  return before === undefined || after === undefined || after === RECONFIG_VERSION || after === ((before + 1) | 0)
-}
-
-/** Picks the fields of `node` that `part` also has. */
-function fieldsOf(node: KnownZnode, part: ZnodeState): ZnodeState {
-  return Object.fromEntries(Object.entries(node).filter(([field]) => field in part))
+/** If not, changes are missing from the logs, and the contents are unknown. Versions overflow like a Java int. */
+function isNextVersion(before: number | undefined, after: number): boolean {
+  return before === undefined || after === RECONFIG_VERSION || after === ((before + 1) | 0)
 }
 
 function deletedPaths(ops: readonly AppliedOp[]): ReadonlySet<string> {

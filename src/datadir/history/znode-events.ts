@@ -10,14 +10,14 @@ import type { AclList, TxnHeader } from '../../formats/txnlog/types.ts'
 export type Cause =
   'explicit' | 'multi' | 'session-closed' | 'session-expired' | 'container' | 'ttl' | 'container-or-ttl'
 
-/** An absent field is not known from the logs. */
+/** An undefined field is not known from the logs. */
 export interface ZnodeState {
-  readonly data?: Uint8Array | null
+  readonly data?: Uint8Array | null | undefined
   /** Null for null data. The size may be known even if the data itself is not kept. */
-  readonly dataBytes?: number | null
-  readonly version?: number
-  readonly acl?: AclList
-  readonly aversion?: number
+  readonly dataBytes?: number | null | undefined
+  readonly version?: number | undefined
+  readonly acl?: AclList | undefined
+  readonly aversion?: number | undefined
 }
 
 export interface ZnodeEvent extends TxnHeader {
@@ -31,21 +31,21 @@ export interface ZnodeEvent extends TxnHeader {
   readonly path: string
   readonly change: 'created' | 'data' | 'acl' | 'deleted'
   /** Set for a deletion. */
-  readonly cause?: Cause
+  readonly cause?: Cause | undefined
   /** Deleted by a multi that deleted the parent, too. */
-  readonly withParent?: boolean
+  readonly withParent?: boolean | undefined
   /**
    * The znode was created although these logs show it as existing, so it was removed without a record: in a gap in the
    * logs, by a start without extendedTypesEnabled (TTL znodes), or by a start that cleaned up its dead session.
    */
-  readonly unrecordedEnd?: boolean
-  /** Absent when the znode was created before these logs. */
-  readonly kind?: NodeKind
+  readonly unrecordedEnd?: boolean | undefined
+  /** Undefined if the znode was created before these logs. */
+  readonly kind?: NodeKind | undefined
   /** The session that owns an ephemeral. */
-  readonly owner?: bigint
-  readonly ttlMs?: bigint
+  readonly owner?: bigint | undefined
+  readonly ttlMs?: bigint | undefined
   /** The data version after the change, or the last known one for a deletion. */
-  readonly version?: number
+  readonly version?: number | undefined
   /** Null if the znode did not exist. */
   readonly before: ZnodeState | null
   /** Null if the znode was deleted. */

@@ -1,16 +1,34 @@
 /* Stores what the logs have shown about each live znode, with a limit on the memory for values. */
 import type { NodeKind } from '../../formats/snapshot/node.ts'
-import type { ZnodeState } from './znode-events.ts'
+import type { AclList } from '../../formats/txnlog/types.ts'
 
 /** The memory overhead of one array. */
 const OVERHEAD_BYTES = 128
 
-export interface KnownZnode extends ZnodeState {
-  readonly kind?: NodeKind
-  readonly owner?: bigint
-  readonly ttlMs?: bigint
+/** An undefined field is not known. There can be millions of these, so they are changed in place. */
+export class KnownZnode {
+  data: Uint8Array | null | undefined
+  dataBytes: number | null | undefined
+  version: number | undefined
+  acl: AclList | undefined
+  aversion: number | undefined
+  kind: NodeKind | undefined
+  owner: bigint | undefined
+  ttlMs: bigint | undefined
   /** The number of gaps seen when this state was recorded. */
-  readonly gapCount?: number
+  gapCount = 0
+  /** The znodes with a value form a ring, in the order in which they were last changed. */
+  older: KnownZnode = this
+  newer: KnownZnode = this
+
+  /** Keeps only the properties that are fixed for the lifetime of a znode. */
+  forgetContents(): void {
+    this.data = undefined
+    this.dataBytes = undefined
+    this.version = undefined
+    this.acl = undefined
+    this.aversion = undefined
+  }
 }
 
 export class ZnodeStates {
@@ -19,17 +37,13 @@ export class ZnodeStates {
   private readonly keptBytes: number
   private readonly nodes = new Map<string, KnownZnode>()
   private readonly owned = new Map<bigint, Set<string>>()
-  /** The least recently set value comes first. */
-  private readonly cachedSizes = new Map<string, number>()
+  /** Joins the ends of the ring: its `newer` has the oldest value, and its `older` the newest. */
+  private readonly ring = new KnownZnode()
   private cachedBytes = 0
   private gapCount = 0
 
   constructor(keptBytes: number) {
     this.keptBytes = keptBytes
-  }
-
-  has(path: string): boolean {
-    return this.nodes.has(path)
   }
 
   /** Undefined if the session owns no known znode. */
@@ -42,66 +56,60 @@ export class ZnodeStates {
     this.gapCount++
   }
 
-  /** Returns what is still known about the znode. */
-  current(path: string): KnownZnode {
-    const { gapCount, ...node } = this.nodes.get(path) ?? {}
-    return gapCount === undefined || gapCount === this.gapCount ? node : immutableFields(node)
+  /** Starts a change, which `endChange` must end. Returns what is still known about the znode. */
+  startChange(path: string): KnownZnode {
+    const node = this.nodes.getOrInsertComputed(path, newZnode)
+    this.release(path, node)
+    return node
   }
 
-  put(path: string, node: KnownZnode): void {
-    this.drop(path)
-    this.nodes.set(path, { ...node, gapCount: this.gapCount })
+  endChange(path: string, node: KnownZnode): void {
+    const { ring } = this
+    node.gapCount = this.gapCount
     if (node.owner !== undefined) this.owned.getOrInsertComputed(node.owner, () => new Set()).add(path)
-    if (node.data) {
-      const size = node.data.length + OVERHEAD_BYTES
-      this.cachedSizes.set(path, size)
-      this.cachedBytes += size
-    }
-    this.evictOldestValues()
+    if (!node.data) return
+    node.older = ring.older
+    node.newer = ring
+    ring.older.newer = node
+    ring.older = node
+    this.cachedBytes += node.dataBytes! + OVERHEAD_BYTES
+    while (this.cachedBytes > this.keptBytes) this.evict(ring.newer)
   }
 
-  /** Removes the znode, and returns what was known about it. */
-  drop(path: string): KnownZnode {
-    const node = this.current(path)
+  /** Removes the znode, and returns what was known about it; undefined if these logs do not show that it exists. */
+  drop(path: string): KnownZnode | undefined {
+    const node = this.nodes.get(path)
+    if (node === undefined) return undefined
+    this.nodes.delete(path)
+    this.release(path, node)
+    return node
+  }
+
+  /** Reverts `endChange`, and applies the gaps since then. */
+  private release(path: string, node: KnownZnode): void {
     if (node.owner !== undefined) {
       const sessionPaths = this.owned.get(node.owner)
       sessionPaths?.delete(path)
       if (sessionPaths?.size === 0) this.owned.delete(node.owner)
     }
-    this.nodes.delete(path)
-    this.cachedBytes -= this.cachedSizes.get(path) ?? 0
-    this.cachedSizes.delete(path)
-    return node
+    if (node.data) this.unlink(node)
+    if (node.gapCount !== this.gapCount) node.forgetContents()
   }
 
-  private evictOldestValues(): void {
-    for (const [oldest, size] of this.cachedSizes) {
-      if (this.cachedBytes <= this.keptBytes) break
-      const { data: _, ...rest } = this.nodes.get(oldest)!
-      this.nodes.set(oldest, rest)
-      this.cachedSizes.delete(oldest)
-      this.cachedBytes -= size
-      this.evictedCount++
-    }
+  private evict(node: KnownZnode): void {
+    this.unlink(node)
+    node.data = undefined
+    this.evictedCount++
+  }
+
+  private unlink(node: KnownZnode): void {
+    node.older.newer = node.newer
+    node.newer.older = node.older
+    // A znode outside the ring must not keep removed ones alive.
+    node.older = node
+    node.newer = node
+    this.cachedBytes -= node.dataBytes! + OVERHEAD_BYTES
   }
 }
 
-/** Keeps only the properties that are fixed for the lifetime of a znode. */
-export function immutableFields(node: KnownZnode): KnownZnode {
-  const { version: _, ...traits } = traitsOf(node)
-  return traits
-}
-
-export function traitsOf({
-  kind,
-  owner,
-  ttlMs,
-  version,
-}: KnownZnode): Pick<KnownZnode, 'kind' | 'owner' | 'ttlMs' | 'version'> {
-  return {
-    ...(kind === undefined ? {} : { kind }),
-    ...(owner === undefined ? {} : { owner }),
-    ...(ttlMs === undefined ? {} : { ttlMs }),
-    ...(version === undefined ? {} : { version }),
-  }
-}
+const newZnode = (): KnownZnode => new KnownZnode()

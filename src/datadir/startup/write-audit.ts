@@ -6,8 +6,8 @@
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { Text, Txn, TxnBody } from '../../formats/txnlog/types.ts'
-import type { Stat } from '../../tree/kernel/tree-kernel.ts'
-import type { Tree } from '../../tree/tree.ts'
+import { NO_ROW, type Stat } from '../../tree/kernel/tree-kernel.ts'
+import { rowOf, type Tree } from '../../tree/tree.ts'
 import type { Start } from './predict.ts'
 
 export interface LostWrite {
@@ -62,7 +62,7 @@ export class WriteAudit {
   /** Adds a persistent znode of an older snapshot. */
   addZnode(path: string, { czxid, mzxid }: Stat, file: string): void {
     if (isInternal(path)) return
-    const stat = this.tree.lookup(path)?.stat
+    const stat = this.statOf(path)
     if (stat === undefined) this.addAbsentWrite({ path, zxid: czxid, file, offset: null })
     else if (stat.mzxid < mzxid) this.staleWrites.push({ path, zxid: mzxid, file, offset: null })
   }
@@ -74,8 +74,8 @@ export class WriteAudit {
   gap(): void {
     for (const [path, writes] of this.absentWrites) {
       let ancestor = parentOf(path)
-      while (ancestor !== '' && this.tree.lookup(ancestor) === undefined) ancestor = parentOf(ancestor)
-      this.forgetWrites(path, this.tree.lookup(ancestor)?.stat.pzxid ?? writes.at(-1)!.zxid)
+      while (ancestor !== '' && this.statOf(ancestor) === undefined) ancestor = parentOf(ancestor)
+      this.forgetWrites(path, this.statOf(ancestor)?.pzxid ?? writes.at(-1)!.zxid)
     }
   }
 
@@ -83,6 +83,11 @@ export class WriteAudit {
   lost(completeAfter = -1n): readonly LostWrite[] {
     const absent = [...this.absentWrites.values()].flat().filter(({ zxid }) => zxid > completeAfter)
     return [...this.staleWrites, ...absent].sort((a, b) => Number(a.zxid - b.zxid))
+  }
+
+  private statOf(path: string): Stat | undefined {
+    const row = rowOf(this.tree.kernel, path)
+    return row === NO_ROW ? undefined : this.tree.kernel.stat(row)
   }
 
   /** A record without a list of paths may have deleted any ephemeral znode. */
@@ -99,15 +104,15 @@ export class WriteAudit {
   private addWrite(body: Write, session: bigint, origin: Origin): void {
     const path = body.path === null ? '' : textOf(body.path)
     if (isInternal(path)) return
-    const write = { path, ...origin }
-    const stat = this.tree.lookup(path)?.stat
+    const write = { path, zxid: origin.zxid, file: origin.file, offset: origin.offset }
+    const stat = this.statOf(path)
     if (stat !== undefined) {
       if (isUnapplied(body, origin.zxid, stat)) this.staleWrites.push(write)
       return
     }
     const parent = parentOf(path)
     // Any write proves that the parent existed.
-    if (this.infersZnodes && !this.absentWrites.has(parent) && this.tree.lookup(parent) === undefined) {
+    if (this.infersZnodes && !this.absentWrites.has(parent) && this.statOf(parent) === undefined) {
       this.addAbsentWrite({ ...origin, path: parent })
     }
     if (body.kind === 'delete') {

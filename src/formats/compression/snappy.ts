@@ -5,7 +5,7 @@
  *
  * Integers are big-endian in the stream and little-endian inside a block. The header may repeat between blocks.
  */
-import { FormatError } from '../errors.ts'
+import { FormatError, type FormatProblem } from '../errors.ts'
 
 export const SNAPPY_MAGIC = Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00)
 export const SNAPPY_HEADER_BYTES = 16
@@ -98,23 +98,37 @@ function decodeCompleteBlock(input: Uint8Array, offset: number): Uint8Array {
 }
 
 /** Decodes one raw block, up to `limit` bytes of output. `offset` is its file offset, for error messages. */
-// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every few bytes of a compressed file, so its positions stay in local variables.
 export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLOCK_BYTES): Uint8Array {
-  const truncationError = (at: number) => new FormatError('short', 'the snappy block is truncated', offset + at)
+  const result = snappyBlockOrDamage(input, limit)
+  if (result instanceof Uint8Array) return result
+  throw new FormatError(result.problem, result.message, offset + result.at)
+}
+
+interface BlockDamage {
+  readonly problem: FormatProblem
+  readonly message: string
+  readonly at: number
+}
+
+const TRUNCATED = 'the snappy block is truncated'
+
+/** For callers that probe arbitrary bytes, because throwing takes much longer than decoding a small block. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: The loop runs for every few bytes of a compressed file, so its positions stay in local variables.
+export function snappyBlockOrDamage(input: Uint8Array, limit: number): Uint8Array | BlockDamage {
   const { length: inputBytes } = input
   let at = 0
   let size = 0
   // The decompressed size is a varint: 7 bits per byte, lowest first, with the top bit set in all but the last byte.
   for (let shift = 0; ; shift += 7) {
-    if (at === inputBytes) throw truncationError(at)
+    if (at === inputBytes) return { problem: 'short', message: TRUNCATED, at }
     const part = input[at++]!
     size += (part & 0x7f) * 2 ** shift
     if (part < 0x80) break
-    if (shift > 28) throw new FormatError('length', 'the snappy block has an invalid size', offset + at)
+    if (shift > 28) return { problem: 'length', message: 'the snappy block has an invalid size', at }
   }
   // No element expands by more than a factor of 64.
   if (size > MAX_BLOCK_BYTES || size > inputBytes * 64) {
-    throw new FormatError('length', `invalid decompressed size of a snappy block: ${size} bytes`, offset)
+    return { problem: 'length', message: `invalid decompressed size of a snappy block: ${size} bytes`, at: 0 }
   }
 
   const output = new Uint8Array(Math.min(size, limit))
@@ -128,7 +142,7 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     let extraBytes = kind
     if (isLiteral) extraBytes = Math.max(0, (tag >>> 2) - 59)
     else if (kind === 3) extraBytes = 4
-    if (at + extraBytes > inputBytes) throw truncationError(inputBytes)
+    if (at + extraBytes > inputBytes) return { problem: 'short', message: TRUNCATED, at: inputBytes }
     let operand = 0
     for (let i = extraBytes - 1; i >= 0; i--) operand = operand * 256 + input[at + i]!
     at += extraBytes
@@ -136,7 +150,7 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     if (isLiteral) {
       const length = (extraBytes === 0 ? tag >>> 2 : operand) + 1
       if (at + length > inputBytes || outputAt + length > size) {
-        throw new FormatError('short', 'a snappy literal extends past its block', offset + at)
+        return { problem: 'short', message: 'a snappy literal extends past its block', at }
       }
       const end = Math.min(outputAt + length, limit)
       for (let from = at; outputAt < end; outputAt++, from++) output[outputAt] = input[from]!
@@ -149,7 +163,7 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     const length = isShortCopy ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1
     const distance = isShortCopy ? ((tag >>> 5) << 8) | operand : operand
     if (distance === 0 || distance > outputAt || outputAt + length > size) {
-      throw new FormatError('value', 'a snappy copy points outside its block', offset + at)
+      return { problem: 'value', message: 'a snappy copy points outside its block', at }
     }
     // The ranges may overlap: a copy with a short distance repeats its own output.
     for (let end = Math.min(outputAt + length, limit); outputAt < end; outputAt++) {
@@ -157,7 +171,7 @@ export function decodeSnappyBlock(input: Uint8Array, offset = 0, limit = MAX_BLO
     }
   }
   if (outputAt !== output.length) {
-    throw new FormatError('short', 'the snappy block is shorter than its declared size', offset + at)
+    return { problem: 'short', message: 'the snappy block is shorter than its declared size', at }
   }
   return output
 }

@@ -10,60 +10,92 @@ import { FormatError } from '../errors.ts'
 import { BOOLEAN_BYTES, INT_BYTES, LONG_BYTES } from './sizes.ts'
 
 /** A cursor over bytes. Every read is checked against the end; errors carry the position. */
-export interface JuteReader {
+export class JuteReader {
+  readonly #input: Uint8Array
+  readonly #view: DataView
+  readonly #to: number
+  #at: number
+
+  /** Reads [from, to) of `input`. `view` must cover the same bytes as `input`. */
+  constructor(input: Uint8Array, view: DataView, from: number, to: number) {
+    this.#input = input
+    this.#view = view
+    this.#at = from
+    this.#to = to
+  }
+
   /** Position of the next byte. */
-  readonly at: number
-  readonly remaining: number
-  boolean(): boolean
-  int(): number
-  long(): bigint
-  /** A view into the input, not a copy. */
-  buffer(): Uint8Array | null
-  /** The number of elements that follow; null for a null vector. */
-  count(): number | null
+  get at(): number {
+    return this.#at
+  }
+
+  get remaining(): number {
+    return this.#to - this.#at
+  }
+
+  boolean(): boolean {
+    return this.#input[this.#advance(BOOLEAN_BYTES)] !== 0
+  }
+
+  int(): number {
+    return this.#view.getInt32(this.#advance(INT_BYTES))
+  }
+
+  long(): bigint {
+    return this.#view.getBigInt64(this.#advance(LONG_BYTES))
+  }
+
   /** Returns a view of the next `length` bytes. */
-  bytes(length: number): Uint8Array
+  bytes(length: number): Uint8Array {
+    const start = this.#advance(length)
+    return this.#input.subarray(start, start + length)
+  }
+
+  /** A view into the input, not a copy. */
+  buffer(): Uint8Array | null {
+    const start = this.#at
+    const length = this.int()
+    if (length === -1) return null
+    if (length < 0) throw new FormatError('length', `unreasonable length ${length}`, start)
+    return this.bytes(length)
+  }
+
+  /** The number of elements that follow; null for a null vector. */
+  count(): number | null {
+    const count = this.int()
+    if (count === -1) return null
+    // Each element takes at least 4 bytes, so the remaining input bounds the count.
+    if (count * INT_BYTES > this.remaining) {
+      throw new FormatError('short', `expected ${count} elements, only ${this.remaining} bytes left`, this.#at)
+    }
+    return Math.max(0, count)
+  }
+
+  /** Null for a null vector. */
+  vector<T>(readElement: (reader: JuteReader) => T): T[] | null {
+    const count = this.count()
+    if (count === null) return null
+    const elements: T[] = []
+    for (let i = 0; i < count; i++) elements.push(readElement(this))
+    return elements
+  }
+
+  /** A reader of the `length` bytes that were read last. */
+  reread(length: number): JuteReader {
+    return new JuteReader(this.#input, this.#view, this.#at - length, this.#at)
+  }
+
+  #advance(length: number): number {
+    const start = this.#at
+    if (this.remaining < length) {
+      throw new FormatError('short', `expected ${length} bytes, only ${this.remaining} left`, start)
+    }
+    this.#at += length
+    return start
+  }
 }
 
 /** Reads [from, to) of `input`. */
 export function juteReader(input: Uint8Array, from = 0, to = input.length): JuteReader {
-  const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
-  let at = from
-  const advance = (length: number): number => {
-    if (to - at < length) throw new FormatError('short', `expected ${length} bytes, only ${to - at} left`, at)
-    const start = at
-    at += length
-    return start
-  }
-  return {
-    get at() {
-      return at
-    },
-    get remaining() {
-      return to - at
-    },
-    boolean: () => input[advance(BOOLEAN_BYTES)] !== 0,
-    int: () => view.getInt32(advance(INT_BYTES)),
-    long: () => view.getBigInt64(advance(LONG_BYTES)),
-    bytes: (length) => {
-      const start = advance(length)
-      return input.subarray(start, start + length)
-    },
-    buffer() {
-      const start = at
-      const length = this.int()
-      if (length === -1) return null
-      if (length < 0) throw new FormatError('length', `unreasonable length ${length}`, start)
-      return this.bytes(length)
-    },
-    count() {
-      const count = this.int()
-      if (count === -1) return null
-      // Each element takes at least 4 bytes, so the remaining input bounds the count.
-      if (count * INT_BYTES > to - at) {
-        throw new FormatError('short', `expected ${count} elements, only ${to - at} bytes left`, at)
-      }
-      return Math.max(0, count)
-    },
-  }
+  return new JuteReader(input, new DataView(input.buffer, input.byteOffset, input.byteLength), from, to)
 }

@@ -3,11 +3,11 @@ import { findBytes } from './find-bytes.ts'
 import { FIRST_FREE, type Kernel, OUTPUT_AT, OUTPUT_BYTES, TABLE_AT, TABLE_ROWS } from './kernel.ts'
 import { LINE_FORMAT, type LineStop, type LineWriter } from './lines.ts'
 import type { StopKind } from './stop.ts'
+import { instantiateStyled, PLAIN_TEXT, type StyledExports, type TextStyle } from './text-style.ts'
 import { WASM_BASE64 } from './wasm.ts'
-import { growingMemory, instantiate, type WasmMemory } from './webassembly.ts'
+import { growingMemory } from './webassembly.ts'
 
-export interface LogExports {
-  readonly memory: WasmMemory
+export interface LogExports extends StyledExports {
   readonly stopKind: { readonly value: number }
   readonly stopAt: { readonly value: number }
   reserve(bytes: number): number
@@ -47,7 +47,7 @@ const MAX_PREFIX_LENGTH = 4096
 
 /** Throws `environment.webassembly`. */
 export function createKernel(): Kernel {
-  const kernel = instantiate<LogExports>(WASM_BASE64)
+  const { kernel, setStyle } = instantiateStyled<LogExports>(WASM_BASE64)
   // The table has two words per row. WebAssembly returns signed integers, which `>>> 0` converts to unsigned.
   const memory = growingMemory(kernel, { first: FIRST_FREE, tableAt: TABLE_AT, words: TABLE_ROWS * 2 })
   return {
@@ -64,12 +64,12 @@ export function createKernel(): Kernel {
       memory.bytes().set(needle, kernel.needleAt())
       return kernel.find(from, to, needle.length) >>> 0
     },
-    lines: lineWriter(kernel, memory.bytes),
+    lines: lineWriter(kernel, memory.bytes, setStyle),
     memory: kernel.memory,
   }
 }
 
-function lineWriter(kernel: LogExports, bytes: () => Uint8Array): LineWriter {
+function lineWriter(kernel: LogExports, bytes: () => Uint8Array, setStyle: (style: TextStyle) => void): LineWriter {
   let at = OUTPUT_AT
   let hasErrorNames = false
   /** Copies text into the kernel's memory and returns its size in bytes. */
@@ -87,7 +87,8 @@ function lineWriter(kernel: LogExports, bytes: () => Uint8Array): LineWriter {
     }
   }
   return {
-    write(format, row, count, base, data) {
+    write(format, row, count, base, data, style = PLAIN_TEXT) {
+      setStyle(style)
       if (!hasErrorNames) writeErrorNames()
       const to = OUTPUT_AT + OUTPUT_BYTES
       const next = kernel.writeLines(LINE_FORMAT[format], TABLE_AT, row, count, base, data, at, to)

@@ -1,3 +1,5 @@
+import type { TextStyle } from './text-style.ts'
+
 /** The reason why a line writer stopped before the last row. The values must match assembly/lines.ts. */
 export const LINE_STOP = {
   done: 0,
@@ -19,7 +21,14 @@ export interface LineWriter {
    * Writes rows [row, count) and returns the first unwritten row. `base` converts an index to a file offset. A `data`
    * of 0 omits values; in the text format, it is the number of characters shown.
    */
-  write(format: keyof typeof LINE_FORMAT, row: number, count: number, base: number, data: number): number
+  write(
+    format: keyof typeof LINE_FORMAT,
+    row: number,
+    count: number,
+    base: number,
+    data: number,
+    style?: TextStyle,
+  ): number
   stop(): LineStop
   /** Returns the text written since the last call. It is valid until the next `write`. */
   take(): Uint8Array

@@ -8,6 +8,7 @@
  */
 
 import { exactInteger } from './integer.ts'
+import { hasMagic } from './magic.ts'
 import { messageDecoder } from './protobuf.ts'
 import { bytesField, messageField, parseTextMessage, stringField } from './protobuf-text.ts'
 import { type CustomMetadataEntry, topicOfLedger } from './pulsar-topic.ts'
@@ -64,7 +65,7 @@ const DECODERS_BY_VERSION: Readonly<Record<number, (body: Uint8Array) => LedgerM
 }
 
 export function hasLedgerMagic(data: Uint8Array): boolean {
-  return MAGIC.every((byte, i) => data[i] === byte)
+  return hasMagic(data, MAGIC)
 }
 
 /** Returns null for malformed metadata and for an unknown version. */

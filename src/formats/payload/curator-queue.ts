@@ -1,9 +1,9 @@
 /*
  * payload => version:00010001 (01 length:int item:byte[length])* 02     Curator: ItemSerializer
  */
-import { INT_BYTES } from '../jute/sizes.ts'
+import { hasMagic } from './magic.ts'
 
-const VERSION = 0x00010001
+const VERSION = Uint8Array.of(0x00, 0x01, 0x00, 0x01)
 const ITEM = 1
 const END = 2
 /** The marker and the length. */
@@ -11,10 +11,10 @@ const ITEM_HEAD_BYTES = 5
 
 /** The items in one znode of a Curator queue. Returns null if the value is not a complete frame. */
 export function decodeQueueItems(data: Uint8Array): readonly Uint8Array[] | null {
+  if (!hasMagic(data, VERSION)) return null
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength)
-  if (data.length <= INT_BYTES || view.getInt32(0) !== VERSION) return null
   const items: Uint8Array[] = []
-  let at = INT_BYTES
+  let at = VERSION.length
   while (data[at] === ITEM && at + ITEM_HEAD_BYTES <= data.length) {
     const end = at + ITEM_HEAD_BYTES + view.getUint32(at + 1)
     items.push(data.subarray(at + ITEM_HEAD_BYTES, end))

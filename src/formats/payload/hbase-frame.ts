@@ -1,6 +1,7 @@
 /*
  * payload => [ff length:int writer:byte[length - 8] salt:byte[8]] ['PBUF'] body     HBase: ZKMetadata, ProtobufUtil
  */
+import { hasMagic } from './magic.ts'
 import { printableText } from './text.ts'
 
 const PBUF = Uint8Array.of(0x50, 0x42, 0x55, 0x46)
@@ -19,7 +20,7 @@ export interface HbaseFrame {
 export function readHbaseFrame(bytes: Uint8Array): HbaseFrame | null {
   const id = writerId(bytes)
   const at = id === null ? 0 : FRAME_BYTES + id.length
-  const magic = PBUF.every((byte, i) => bytes[at + i] === byte)
+  const magic = hasMagic(bytes, PBUF, at)
   if (id === null && !magic) return null
   const writer = id === null ? null : printableText(id.subarray(0, Math.max(0, id.length - SALT_BYTES)))
   return { writer, magic, body: bytes.subarray(magic ? at + PBUF.length : at) }

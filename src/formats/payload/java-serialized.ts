@@ -8,10 +8,12 @@
  *            | …
  *   classDesc => 72 name:utf …      utf is length:ushort byte[length]
  */
+
+import { hasMagic } from './magic.ts'
 import { printableText } from './text.ts'
 import type { Decoded } from './types.ts'
 
-const MAGIC_AND_VERSION = [0xac, 0xed, 0x00, 0x05]
+const MAGIC_AND_VERSION = Uint8Array.of(0xac, 0xed, 0x00, 0x05)
 const CLASS_DESC = 0x72
 const STRING = 0x74
 const WITH_CLASS = [0x73, 0x75, 0x76, 0x7e]
@@ -21,7 +23,7 @@ const NAME_LENGTH_AT = 6
 const NAME_AT = 8
 
 export function readJavaSerialized(bytes: Uint8Array): Decoded | null {
-  if (bytes.length <= CONTENT_AT || MAGIC_AND_VERSION.some((byte, i) => bytes[i] !== byte)) return null
+  if (bytes.length <= CONTENT_AT || !hasMagic(bytes, MAGIC_AND_VERSION)) return null
   return { kind: 'java-serialized', class: className(bytes) }
 }
 

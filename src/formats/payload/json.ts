@@ -6,13 +6,12 @@ const MAX_DEPTH = 500
 /** Limits the size after indentation, which grows with the depth of each value. */
 const MAX_INDENTED = 1 << 26
 /** A number with 16 digits, or with three digits of exponent, may not fit in a double. */
-const LARGE_NUMBER = /\d{16}|[eE]\+?\d{3}/
+const LARGE_NUMBER = /\d{16}|\d[eE]\+?\d{3}/
 const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|-?\d[\d.eE+-]*/g
 
 /** Returns null for invalid JSON. `maxIndented` limits the estimated length with an indentation of two spaces. */
 export function parseJson(text: string, maxIndented = MAX_INDENTED): { readonly value: unknown } | null {
-  const depth = depthOf(text)
-  if (depth > MAX_DEPTH || depth * text.length > maxIndented) return null
+  if (isTooDeep(text, Math.min(MAX_DEPTH, maxIndented / text.length))) return null
   try {
     // The original text is always parsed first, because quoting its numbers could make invalid JSON valid.
     const value: unknown = JSON.parse(text)
@@ -64,6 +63,11 @@ function quoteInexactNumbers(text: string): string {
 function isExact(number: string): boolean {
   const value = Number(number)
   return /^-?\d+$/.test(number) ? Number.isSafeInteger(value) : Number.isFinite(value)
+}
+
+function isTooDeep(text: string, maxDepth: number): boolean {
+  // Each level of valid JSON takes two characters, so a short text needs no scan.
+  return text.length > 2 * maxDepth && depthOf(text) > maxDepth
 }
 
 function depthOf(text: string): number {

@@ -6,10 +6,10 @@
  * block  => one raw block, as Curator's SnappyCompressionProvider stores it. It has no magic, so it must be fully
  *           valid and decompress to a recognised format.
  */
-import { attemptUnless } from '../../support/errors.ts'
-import { decodeSnappyBlock, SNAPPY_MAGIC, snappyDecoder } from '../compression/snappy.ts'
+import { decodeSnappyBlock, SNAPPY_MAGIC, snappyBlockOrDamage, snappyDecoder } from '../compression/snappy.ts'
 import { FormatError } from '../errors.ts'
 import { decodeTruncated, MAX_DECOMPRESSED_BYTES, type ReadInner } from './deflate.ts'
+import { hasMagic } from './magic.ts'
 import type { CompressedPayload } from './types.ts'
 
 const FRAMED_MAGIC = Buffer.from('\xff\x06\0\0sNaPpY', 'latin1')
@@ -44,9 +44,8 @@ export function readSnappyStream(bytes: Uint8Array, decodeInner: ReadInner): Com
 
 /** Selects the format by its magic number. */
 function blockReader(bytes: Uint8Array): typeof streamBlocks | null {
-  const hasMagic = (magic: Uint8Array) => magic.every((byte, i) => bytes[i] === byte)
-  if (hasMagic(SNAPPY_MAGIC)) return streamBlocks
-  return hasMagic(FRAMED_MAGIC) ? framedBlocks : null
+  if (hasMagic(bytes, SNAPPY_MAGIC)) return streamBlocks
+  return hasMagic(bytes, FRAMED_MAGIC) ? framedBlocks : null
 }
 
 function* streamBlocks(bytes: Uint8Array): Generator<Uint8Array> {
@@ -74,8 +73,8 @@ function* framedBlocks(bytes: Uint8Array): Generator<Uint8Array> {
 
 export function readSnappyBlock(bytes: Uint8Array, decodeInner: ReadInner): CompressedPayload | null {
   // One byte beyond the limit shows whether the content exceeds it.
-  const content = attemptUnless(FormatError, () => decodeSnappyBlock(bytes, 0, MAX_DECOMPRESSED_BYTES + 1))
-  if (content === undefined || content.length < MIN_BLOCK_BYTES) return null
+  const content = snappyBlockOrDamage(bytes, MAX_DECOMPRESSED_BYTES + 1)
+  if (!(content instanceof Uint8Array) || content.length < MIN_BLOCK_BYTES) return null
   const payload: CompressedPayload =
     content.length > MAX_DECOMPRESSED_BYTES
       ? decodeTruncated('snappy', content.subarray(0, MAX_DECOMPRESSED_BYTES), decodeInner)

@@ -3,6 +3,7 @@
  * bare number or word is text.
  */
 import { isUtf8 } from 'node:buffer'
+import { textOf } from '../txnlog/filter.ts'
 import { parseJson } from './json.ts'
 import type { Decoded } from './types.ts'
 
@@ -19,7 +20,7 @@ export function readText(bytes: Uint8Array): Decoded | null {
 /** Returns null unless the bytes are printable text. */
 export function printableText(bytes: Uint8Array): string | null {
   if (!isUtf8(bytes)) return null
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8')
+  const text = textOf(bytes)
   return NOT_TEXT.test(text) ? null : text
 }
 

@@ -19,14 +19,15 @@
 
 import { attemptUnless } from '../../support/errors.ts'
 import { FormatError } from '../errors.ts'
-import { type JuteReader, juteReader } from '../jute/reader.ts'
+import { JuteReader, juteReader } from '../jute/reader.ts'
 import { INT_BYTES } from '../jute/sizes.ts'
 import { DIGEST_VERSION, OP, RECORD_HEAD_BYTES } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import { readAcls } from './txn/acl.ts'
-import type { CloseSessionTxn, MultiTxn, Txn, TxnBody, TxnHeader } from './types.ts'
+import type { CloseSessionTxn, SubTxn, Txn, TxnBody, TxnHeader } from './types.ts'
 
 export const DIGEST_BYTES = 12
+const NO_BYTES = new Uint8Array()
 const BARE_CLOSE_SESSION: CloseSessionTxn = { kind: 'closeSession', paths: null, hasBody: false }
 
 /**
@@ -34,19 +35,22 @@ const BARE_CLOSE_SESSION: CloseSessionTxn = { kind: 'closeSession', paths: null,
  * not match its type.
  */
 export function decodeTxn(bytes: Uint8Array, from = 0, to = bytes.length): Txn {
-  const reader = juteReader(bytes, from, to)
+  return readTxn(juteReader(bytes, from, to), bytes, to)
+}
+
+function readTxn(reader: JuteReader, bytes: Uint8Array, to: number): Txn {
   const header = readTxnHeader(reader)
   const body = readTopLevelBody(header.type, bytes, reader, to)
   const digest = reader.remaining < DIGEST_BYTES ? null : { version: reader.int(), value: reader.long() }
-  return { header, body, digest, trailing: reader.bytes(reader.remaining) }
+  return { header, body, digest, trailing: reader.remaining === 0 ? NO_BYTES : reader.bytes(reader.remaining) }
 }
 
 /** Decodes a record of a batch. */
-export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
+export function txnAt({ bytes, view, table }: RecordBatch, row: number): Txn {
   // The table has two words per record.
   const payloadAt = table[2 * row]! + RECORD_HEAD_BYTES
-  const payloadBytes = table[2 * row + 1]!
-  return decodeTxn(bytes, payloadAt, payloadAt + payloadBytes)
+  const payloadEnd = payloadAt + table[2 * row + 1]!
+  return readTxn(new JuteReader(bytes, view, payloadAt, payloadEnd), bytes, payloadEnd)
 }
 
 export function readTxnHeader(reader: JuteReader): TxnHeader {
@@ -71,7 +75,7 @@ function readBody(type: number, reader: JuteReader): TxnBody {
     case OP.check:
       return { kind: 'check', path: reader.buffer(), version: reader.int() }
     case OP.multi:
-      return readMulti(reader)
+      return { kind: 'multi', ops: reader.vector(readOperation) }
     case OP.createSession:
       return { kind: 'createSession', timeoutMs: reader.int() }
     case OP.error:
@@ -112,8 +116,7 @@ function readCloseSession(bytes: Uint8Array, reader: JuteReader, to: number): Cl
   // The list has a reader of its own, so that the payload's reader advances only if the list is complete.
   const listReader = juteReader(bytes, reader.at, to)
   try {
-    const count = listReader.count()
-    const paths = count === null ? null : Array.from({ length: count }, () => listReader.buffer())
+    const paths = listReader.vector(() => listReader.buffer())
     // Advance the payload's reader past the list.
     reader.bytes(listReader.at - reader.at)
     return { kind: 'closeSession', paths, hasBody: true }
@@ -132,22 +135,12 @@ function isBareDigest(bytes: Uint8Array, from: number, to: number): boolean {
  * In a failed multi, the failing operation has type -1 and its error code, and later ones have type -1 and code -2. A
  * member with a slower disk may store type -1 with the original body, which exceeds 4 bytes, for all operations.
  */
-function readMulti(reader: JuteReader): MultiTxn {
-  const count = reader.count()
-  if (count === null) return { kind: 'multi', ops: null }
-  const ops = Array.from({ length: count }, () => {
-    const type = reader.int()
-    const data = reader.buffer()
-    return { type, data, body: decodeOperationBody(type, data) }
-  })
-  return { kind: 'multi', ops }
-}
-
-/** Decodes one operation of a multi. A body that cannot be decoded is kept as `unknown`. */
-function decodeOperationBody(type: number, data: Uint8Array | null): TxnBody {
-  const bytes = data ?? new Uint8Array()
-  const undecodedBody = { kind: 'unknown', bytes } as const
+function readOperation(reader: JuteReader): SubTxn {
+  const type = reader.int()
+  const data = reader.buffer()
+  const bytes = data ?? NO_BYTES
   // A failed operation with its original body cannot be decoded, and multis cannot be nested.
-  if ((type === OP.error && bytes.length !== INT_BYTES) || type === OP.multi) return undecodedBody
-  return attemptUnless(FormatError, () => readBody(type, juteReader(bytes))) ?? undecodedBody
+  const isUndecodable = (type === OP.error && bytes.length !== INT_BYTES) || type === OP.multi
+  const body = isUndecodable ? undefined : attemptUnless(FormatError, () => readBody(type, reader.reread(bytes.length)))
+  return { type, data, body: body ?? { kind: 'unknown', bytes } }
 }

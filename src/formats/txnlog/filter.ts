@@ -1,12 +1,16 @@
 /*
- * Filters records. Header fields are compared in place, and a record is decoded only if the filter needs its paths or
- * operations.
+ * Filters records. Header fields and the paths of ordinary records are compared in place. Other records are decoded.
  */
 
+import { textOf } from '../../support/utf8-text.ts'
+import { INT_BYTES } from '../jute/sizes.ts'
+import { afterSized, bodyEnd, multiEnd, UNUSUAL } from './body-extent.ts'
 import { txnAt } from './decode.ts'
-import { FIELD, isFailedMulti, isRecordType, OP, RECORD_OVERHEAD } from './ops.ts'
+import { FIELD, isFailedMulti, isRecordType, OP, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
 import type { Text, TxnBody } from './types.ts'
+
+export { textOf }
 
 /** All specified conditions must match. Bounds are inclusive. */
 export interface TxnFilter {
@@ -59,11 +63,32 @@ function matchesBody({ path: matchesPath, errors }: TxnFilter, batch: RecordBatc
   // An error record matches `errors` by its type alone. A multi has to be decoded, and no other type can match.
   const mustBeFailedMulti = errors && type !== OP.error
   if (mustBeFailedMulti && type !== OP.multi) return false
-  if (matchesPath === undefined && !mustBeFailedMulti) return true
+  if (mustBeFailedMulti && !isFailedMulti(txnAt(batch, row).body)) return false
+  return matchesPath === undefined || hasPath(batch, row, type, matchesPath)
+}
 
-  const { body } = txnAt(batch, row)
-  if (mustBeFailedMulti && !isFailedMulti(body)) return false
-  return matchesPath === undefined || pathsOf(body).some((path) => path !== null && matchesPath(textOf(path)))
+/** Whether any of the record's `pathsOf` matches. */
+function hasPath(batch: RecordBatch, row: number, type: number, matches: (path: string) => boolean): boolean {
+  const { view, table } = batch
+  const bodyAt = table[2 * row]! + FIELD.body
+  const end = table[2 * row]! + RECORD_HEAD_BYTES + table[2 * row + 1]!
+  const opsEnd = type === OP.multi ? multiEnd(view, bodyAt, end) : bodyEnd(view, type, bodyAt, end)
+  // A check is valid only inside a multi.
+  if (opsEnd === UNUSUAL || type === OP.check) {
+    return pathsOf(txnAt(batch, row).body).some((path) => path !== null && matches(textOf(path)))
+  }
+  if (type !== OP.multi) return type !== OP.error && matches(pathAt(batch, bodyAt))
+  // A multi is a count, followed by the type, the length and the body of each operation.
+  for (let at = bodyAt + INT_BYTES; at < opsEnd; at = afterSized(view, at + INT_BYTES, end)) {
+    if (view.getInt32(at) !== OP.error && matches(pathAt(batch, at + 2 * INT_BYTES))) return true
+  }
+  return false
+}
+
+/** The path with which an ordinary body starts. */
+function pathAt({ bytes, view }: RecordBatch, bodyAt: number): string {
+  const from = bodyAt + INT_BYTES
+  return textOf(bytes, from, from + view.getInt32(bodyAt))
 }
 
 /** Every path that a transaction refers to. */
@@ -90,9 +115,4 @@ export function mainPath(body: TxnBody): Text {
 export function writesOf(body: TxnBody): readonly TxnBody[] {
   if (body.kind === 'multi') return (body.ops ?? []).flatMap((op) => writesOf(op.body))
   return body.kind === 'check' ? [] : [body]
-}
-
-/** Decodes a ustring. Invalid UTF-8 becomes U+FFFD, as in the server. */
-export function textOf(text: Uint8Array): string {
-  return Buffer.from(text.buffer, text.byteOffset, text.byteLength).toString('utf8')
 }

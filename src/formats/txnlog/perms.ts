@@ -9,8 +9,11 @@ const LETTERS = [
   [PERM.admin, 'a'],
 ] as const
 
+const TEXTS = Array.from({ length: PERM.all + 1 }, (_, perms) =>
+  LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join(''),
+)
+
 /** Formats permissions as letters in the order c d r w a. Returns the number unchanged if any other bit is set. */
 export function permsText(perms: number): string | number {
-  if (perms < 0 || perms > PERM.all) return perms
-  return LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('')
+  return TEXTS[perms] ?? perms
 }

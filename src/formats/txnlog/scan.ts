@@ -33,7 +33,7 @@ export interface RecordBatch {
   readonly table: Uint32Array
   /** Add this to an index in `bytes` to get the file offset. */
   readonly base: number
-  /** Formats the rows of this table as text. Undefined in the kernel of a tree. */
+  /** Formats the rows of this table as text. Undefined if the kernel cannot. */
   readonly lines: LineWriter | undefined
 }
 

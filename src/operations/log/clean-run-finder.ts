@@ -33,7 +33,8 @@ export function createRunFinder({ module, limit, layout }: Setup): (range: Range
   const { FIRST_FREE, TABLE_AT, TABLE_ROWS, CHUNK_BYTES, ZXID } = layout
   const { readSync } = process.getBuiltinModule('node:fs')
   const { Instance } = Reflect.get(globalThis, 'WebAssembly')
-  const kernel = new Instance(module).exports
+  // The worker writes no text, so the module never calls its import.
+  const kernel = new Instance(module, { style: { storeDecoded() {} } }).exports
   kernel.reserve(FIRST_FREE + CHUNK_BYTES)
   const view = new DataView(kernel.memory.buffer)
   // A row of the kernel's table has two little-endian words, of which the first is the position of the record.

@@ -138,7 +138,8 @@ export async function* withDecoder(
   } else {
     const { programDecoder } = await import('../../datadir/read/decode-payloads.ts')
     for (let row = 0; row < batch.count; row++) {
-      const record = { ...batch, table: batch.table.subarray(WORDS_PER_RECORD * row), count: 1 }
+      // The kernel formats only the rows of its own table.
+      const record = { ...batch, table: batch.table.subarray(WORDS_PER_RECORD * row), count: 1, lines: undefined }
       yield { ...record, decode: await programDecoder(record, 0, { ...decode, signal }) }
     }
   }

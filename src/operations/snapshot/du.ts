@@ -7,7 +7,7 @@ import { readSnapshot } from '../../datadir/read/read-snapshot.ts'
 import { openInput, type TreeOptions } from '../../input/open.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isLatest } from '../../support/point-in-time.ts'
-import { type DiskUsage, type DiskUsageOptions, diskUsage } from '../../znodes/disk-usage.ts'
+import { type DiskUsageOptions, type LazyDiskUsage, lazyDiskUsage } from '../../znodes/disk-usage.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
 import { type NcduOptions, ncduFile, writeNcdu } from './browse/ncdu-file.ts'
 import { type NcduStream, ncduStream } from './browse/ncdu-stream.ts'
@@ -18,13 +18,13 @@ export interface DuSnapshotOptions extends TreeOptions, DiskUsageOptions {
 }
 
 export interface UsageOfTree {
-  readonly usage: DiskUsage
+  readonly usage: LazyDiskUsage
   readonly zxid: bigint | null
   readonly timeMs: number | null
   readonly findings: readonly Finding[]
 }
 
-/** Throws the errors of `openTree` and `diskUsage`. */
+/** Throws the errors of `openTree` and `lazyDiskUsage`. */
 export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTree> {
   const { path, ncdu } = options
   const input = await openInput(options, 'tree')
@@ -35,7 +35,7 @@ export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTre
     if (result !== undefined) return result
   }
   const source = await openOfflineTree(input)
-  const usage = await diskUsage(source, options)
+  const usage = await lazyDiskUsage(source, options)
   if (ncdu !== undefined) await writeNcdu(source, path, ncdu)
   return { usage, zxid: source.zxid, timeMs: source.timeMs, findings: source.findings }
 }

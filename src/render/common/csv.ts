@@ -23,6 +23,8 @@ export function csvRow(names: readonly string[], json: Readonly<Record<string, u
 
 /** Formats a CSV field (RFC 4180). Data becomes text or `base64:…`, and other objects become JSON. */
 export function csvField(value: unknown, options: CsvOptions = {}): string {
+  if (value === undefined || value === null) return ''
+  if (typeof value === 'number' || typeof value === 'boolean') return String(value)
   const text = cellText(value, options)
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

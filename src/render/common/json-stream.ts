@@ -14,11 +14,12 @@ class StreamedArray {
 }
 
 /**
- * A lazy `items.map(convert)` for a result: items are created only while they are printed. Unless `items` is an array,
- * the value can only be serialized. It is typed as an array because the schemas are derived from the result types.
+ * A lazy `items.map(convert)` for a result: items are created only while they are printed. The value can only be
+ * serialized. It is typed as an array because the schemas are derived from the result types.
  */
 export function jsonArray<T, Json>(items: Iterable<T>, convert: (item: T) => Json): Json[] {
-  if (Array.isArray(items)) return items.map(convert)
+  // An object without a streamed field is written in one step, which is faster.
+  if (Array.isArray(items) && items.length === 0) return []
   return new StreamedArray(function* () {
     for (const item of items) yield convert(item)
   }) as unknown as Json[]

@@ -10,6 +10,11 @@ export function jsonLine(result: unknown): string {
   return `${escapeJsonControls(JSON.stringify(result, bigintAsHex))}\n`
 }
 
+/** Like `jsonLine` for a value without bigints. That needs no replacer, which makes it several times as fast. */
+export function plainJsonLine(value: unknown): string {
+  return `${escapeJsonControls(JSON.stringify(value))}\n`
+}
+
 /**
  * Escapes characters that JSON allows unescaped: DEL and the C1 controls, which terminals interpret, and the Unicode
  * line separators, at which some readers split lines.

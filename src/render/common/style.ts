@@ -23,6 +23,7 @@ export function createStyle(options: { color: boolean; unicode: boolean; verbose
  * lone surrogates are escaped, as in `\n`, `\t`, `\x1b` and `\u202e`.
  */
 export function printable(text: string): string {
+  if (!MAY_BE_UNSAFE.test(text)) return text
   return text.replace(UNSAFE, (char) => {
     const code = char.charCodeAt(0)
     if (char === '\n') return '\\n'
@@ -57,6 +58,7 @@ const UNSAFE =
 
 /** Nearly every line is plain, and this test is much faster than a search for UNSAFE, even more so in steps of eight. */
 const PLAIN_LINE = new RegExp(`^\t*(?:${'[ -~]'.repeat(8)})*[ -~]{0,7}$`)
+const MAY_BE_UNSAFE = /[^ -~\u00a0-\u061b]/
 
 export const SEVERITY_COLORS: Readonly<Record<Severity, 'red' | 'yellow' | 'cyan'>> = {
   error: 'red',

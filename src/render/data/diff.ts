@@ -25,12 +25,12 @@ export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, wi
   if (before !== null && after !== null && [before, after].every(isBinary)) {
     return truncateLines(binaryDiff(before, after, width), width)
   }
-  const jsonBefore = indentedJsonLines(before)
-  const jsonAfter = indentedJsonLines(after)
+  const jsonBefore = indentedJson(before)
+  const jsonAfter = jsonBefore && indentedJson(after)
   // If two JSON values differ only in whitespace, compare their original text.
-  const isJsonChange = jsonBefore !== null && jsonAfter !== null && jsonBefore.join('\n') !== jsonAfter.join('\n')
+  const isJsonChange = jsonBefore !== null && jsonAfter !== null && jsonBefore !== jsonAfter
   const lines = isJsonChange
-    ? lineDiff(jsonBefore, jsonAfter)
+    ? lineDiff(jsonBefore.split('\n'), jsonAfter.split('\n'))
     : lineDiff(displayLines(before, width), displayLines(after, width))
   return truncateLines(trimCommonPrefix(lines, width), width)
 }
@@ -62,8 +62,9 @@ function displayLines(data: Uint8Array | null, width: number): string[] {
   if (data === null) return ['null']
   if (data.length === 0) return ['""']
   const text = textOrNull(data)
-  if (text !== null) return text.split('\n')
-  return [hexLine(data, 0, width)]
+  if (text === null) return [hexLine(data, 0, width)]
+  // Most values are one line, and `split` is slow even then.
+  return text.includes('\n') ? text.split('\n') : [text]
 }
 
 /**
@@ -84,7 +85,7 @@ function binaryDiff(before: Uint8Array, after: Uint8Array, width: number): DiffL
 }
 
 function hexLine(data: Uint8Array, from: number, width: number): string {
-  const digits = `${from === 0 ? '' : '…'}${Buffer.from(data.subarray(from, from + width)).toString('hex')}`
+  const digits = `${from === 0 ? '' : '…'}${data.subarray(from, from + width).toHex()}`
   return `0x${shortened(digits, hexWidth(width))} ${data.length} B`
 }
 
@@ -92,18 +93,18 @@ function hexWidth(width: number): number {
   return Math.max(MIN_HEX_WIDTH, width - HEX_FRAME_WIDTH)
 }
 
-const isBinary = (data: Uint8Array): boolean => textOrNull(data) === null
+const isBinary = (data: Uint8Array): boolean => data.length > MAX_TEXT_BYTES || !isUtf8(data)
 
 function textOrNull(data: Uint8Array): string | null {
-  return data.length <= MAX_TEXT_BYTES && isUtf8(data) ? textOf(data) : null
+  return isBinary(data) ? null : textOf(data)
 }
 
 /** Returns null unless the data is a JSON object or array within the size limits. */
-function indentedJsonLines(data: Uint8Array | null): string[] | null {
+function indentedJson(data: Uint8Array | null): string | null {
   const text = data === null ? null : textOrNull(data)
   if (text === null || !OBJECT_OR_ARRAY_START.test(text)) return null
   const json = parseJson(text, MAX_INDENTED_JSON_LENGTH)
-  return json === null ? null : JSON.stringify(json.value, null, 2).split('\n')
+  return json === null ? null : JSON.stringify(json.value, null, 2)
 }
 
 /** For a pair of long lines, skips most of the common prefix so that the difference is visible. */

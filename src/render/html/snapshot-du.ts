@@ -3,7 +3,7 @@
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { UsageOfTree } from '../../operations/snapshot/du.ts'
 import { hex64 } from '../../support/bigint.ts'
-import type { DiskUsage, Usage } from '../../znodes/disk-usage.ts'
+import { type DiskUsage, materializeUsage, type Usage } from '../../znodes/disk-usage.ts'
 import { clockText, countText, sizeText } from '../common/amounts.ts'
 import { levelRows } from '../snapshot/du.ts'
 import { barOf } from './charts.ts'
@@ -11,7 +11,9 @@ import { type Content, html } from './markup.ts'
 import { code, type Figure, findingsSection, type Page, pageText, section, sideBySide, table } from './page.ts'
 import { colorOf, isShown, sizeIn, treemap } from './treemap.ts'
 
-export function snapshotDuPage({ usage, zxid, timeMs, findings }: UsageOfTree, pageInfo: ReportOrigin): string {
+export function snapshotDuPage(result: UsageOfTree, pageInfo: ReportOrigin): string {
+  const { zxid, timeMs, findings } = result
+  const usage = materializeUsage(result.usage)
   const time = timeMs === null ? '' : `${clockText(new Date(timeMs).toISOString())} UTC`
   const page: Page = {
     command: 'snapshot du',

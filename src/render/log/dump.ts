@@ -2,7 +2,7 @@
 
 import type { DumpBatch, DumpEnd } from '../../operations/log/dump.ts'
 import { type CsvOptions, csvField, csvRow } from '../common/csv.ts'
-import { escapeJsonControls, jsonLine } from '../common/json.ts'
+import { escapeJsonControls, plainJsonLine } from '../common/json.ts'
 import { isoSecond, type LineForm, lineWriter, type WriteBytes } from './fast-lines.ts'
 import { type TxnJsonOptions, txnJson } from './txn-json.ts'
 import { type TxnTextOptions, txnTextForm } from './txn-text.ts'
@@ -66,9 +66,8 @@ export interface DumpRenderer {
 }
 
 export function dumpRenderer(options: DumpRenderOptions, write: WriteBytes): DumpRenderer {
-  // The kernel writes neither colours nor decoded values.
-  const hasColors = options.format === 'text' && options.style.color.level > 0
-  const canUseKernel = !hasColors && !options.decoded
+  // The kernel writes decoded values only as text.
+  const canUseKernel = options.format === 'text' || !options.decoded
   const redacts = options.data && !options.showSecrets
   const writer = (form: LineForm): DumpRenderer['records'] => {
     if (canUseKernel) return lineWriter(form, write, redacts)
@@ -97,6 +96,6 @@ function jsonLines(options: DumpRenderOptions): LineForm {
     data: options.data ? 1 : 0,
     second: isoSecond,
     prefix: (file) => `{"file":${escapeJsonControls(JSON.stringify(file))},"offset":`,
-    line: (batch, row) => jsonLine(txnJson(batch, row, options)),
+    line: (batch, row) => plainJsonLine(txnJson(batch, row, options)),
   }
 }

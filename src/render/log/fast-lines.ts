@@ -1,4 +1,5 @@
 import { type LINE_FORMAT, LINE_STOP } from '../../formats/kernel/lines.ts'
+import type { TextStyle } from '../../formats/kernel/text-style.ts'
 import { timeAt } from '../../formats/txnlog/scan.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
 import { nextSecretRecord } from '../common/secret-records.ts'
@@ -16,6 +17,8 @@ export interface LineForm {
   prefix?(file: string): string
   /** Returns the heading before the first line of a file or day, or '' if it was already written (text only). */
   head?(batch: DumpBatch, row: number): string
+  /** The colours and the decoder of a batch (text only). */
+  textStyle?(batch: DumpBatch): TextStyle
   /** Formats any row. This is the general form of the kernel's fast path. */
   line(batch: DumpBatch, row: number): string
 }
@@ -50,6 +53,7 @@ export function lineWriter(form: LineForm, write: WriteBytes, redacts = false): 
 function writeWithKernel(batch: DumpBatch, form: LineForm, write: WriteBytes, redacts: boolean): void {
   const lines = batch.lines!
   const { count } = batch
+  const style = form.textStyle?.(batch)
   // The previous line may have had its own heading, so reset the kernel's cached time.
   if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
 
@@ -58,7 +62,7 @@ function writeWithKernel(batch: DumpBatch, form: LineForm, write: WriteBytes, re
   let secretRow = redacts ? nextSecretRecord(batch, 0) : count
   while (row < count) {
     if (secretRow < row) secretRow = nextSecretRecord(batch, row)
-    row = lines.write(form.format, row, secretRow, batch.base, form.data)
+    row = lines.write(form.format, row, secretRow, batch.base, form.data, style)
     const stop = lines.stop()
     if (stop === LINE_STOP.newSecond) {
       const head = form.head?.(batch, row) ?? ''

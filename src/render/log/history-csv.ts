@@ -37,7 +37,8 @@ export const HISTORY_CSV_HEADER = csvLine([
 
 export function eventCsv(event: HistoryEvent, options: HistoryJsonOptions): string {
   const json = eventJson(event, options)
-  const states = [json.before, json.after].flatMap((state) => STATE_COLUMNS.map((name) => state?.[name]))
-  const { user, ip, audit } = json
-  return csvLine([...COLUMNS.map((name) => json[name]), ...states, user, ip, audit?.match, audit?.ambiguous], options)
+  const values: unknown[] = COLUMNS.map((name) => json[name])
+  for (const state of [json.before, json.after]) for (const name of STATE_COLUMNS) values.push(state?.[name])
+  values.push(json.user, json.ip, json.audit?.match, json.audit?.ambiguous)
+  return csvLine(values, options)
 }

@@ -34,12 +34,13 @@ function valueDiff(event: ZnodeEvent, options: DiffOptions): readonly DiffLine[]
   const before: Value = event.before?.data
   const isDeleted = event.after === null
   const after: Value = isDeleted ? undefined : (event.after.data ?? null)
-  const decodedBefore = decodedValueLines(path, before, options)
-  const decodedAfter = decodedValueLines(path, after, options)
+  const wasSecret = isRedacted(path, before, options)
+  const isSecret = isRedacted(path, after, options)
+  const decodedBefore = wasSecret ? redactedLines(before!, options) : decodedValueLines(path, before, options)
+  const decodedAfter = isSecret ? redactedLines(after!, options) : decodedValueLines(path, after, options)
 
-  const hasSecret = isRedacted(path, before, options) || isRedacted(path, after, options)
   const isOnlyOneDecoded = (decodedBefore === null) !== (decodedAfter === null)
-  if (before === undefined || after === undefined || hasSecret || isOnlyOneDecoded) {
+  if (before === undefined || after === undefined || wasSecret || isSecret || isOnlyOneDecoded) {
     // The two sides cannot be compared, so each is shown in full.
     return [...dataSide('-', before, decodedBefore, dataWidth), ...dataSide('+', after, decodedAfter, dataWidth)]
   }
@@ -52,16 +53,14 @@ function valueDiff(event: ZnodeEvent, options: DiffOptions): readonly DiffLine[]
   return dataDiff(before, after, dataWidth)
 }
 
-/** The lines that are shown instead of the raw value, or null to show it as it is. */
-function decodedValueLines(path: Uint8Array, value: Value, options: DiffOptions): readonly string[] | null {
-  const { decode } = options
-  if (isRedacted(path, value, options)) {
-    // If decoding is on, the fields of a redacted value that are not secret are still shown.
-    const fields = decode === undefined ? null : publicFields(value!)
-    const publicLines = fields === null ? null : decodedLines(fields)
-    return publicLines ?? ['(redacted)']
-  }
+/** If decoding is on, the fields of a redacted value that are not secret are still shown. */
+function redactedLines(value: Uint8Array, { decode }: DiffOptions): readonly string[] {
+  const fields = decode === undefined ? null : publicFields(value)
+  return (fields && decodedLines(fields)) ?? ['(redacted)']
+}
 
+/** The lines that are shown instead of the raw value, or null to show it as it is. */
+function decodedValueLines(path: Uint8Array, value: Value, { decode }: DiffOptions): readonly string[] | null {
   const payload = value ? decode?.(path, value) : null
   // Text and JSON need no decoding, because their lines can be compared directly.
   if (!payload || payload.kind === 'text' || payload.kind === 'json') return null
@@ -77,7 +76,11 @@ function aclDiff(before: AclList | undefined, after: AclList): DiffLine[] {
   }))
 }
 
+/** Events share their ACLs. */
+const isOpenByAcl = new WeakMap<object, boolean>()
+
 /** Whether the ACL is known and is the default one, which grants every permission to every client. */
 function isOpenAcl(acl: AclList | undefined): boolean {
-  return acl !== undefined && acl !== null && aclEntries(acl).join() === 'world:anyone:cdrwa'
+  if (!acl) return false
+  return isOpenByAcl.getOrInsertComputed(acl, () => aclEntries(acl).join() === 'world:anyone:cdrwa')
 }

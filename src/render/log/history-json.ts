@@ -10,6 +10,7 @@ import { opName } from '../../formats/txnlog/ops.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { CsvOptions } from '../common/csv.ts'
+import { jsonArray } from '../common/json-stream.ts'
 import type { AuditJson, EventJson, HistoryJson, StateJson } from './json-types.ts'
 import { aclJson, type BodyOptions, dataJson, timeText } from './txn-json.ts'
 
@@ -17,6 +18,7 @@ export type HistoryJsonOptions = BodyOptions & CsvOptions
 
 export function eventJson(event: HistoryEvent, options: HistoryJsonOptions): EventJson {
   const { zxid, timeMs, session, cxid, file, offset, type, inMulti, path, change, kind, owner, ttlMs } = event
+  const pathBytes = Buffer.from(path)
   return {
     zxid: hex64(zxid),
     time: timeText(timeMs),
@@ -35,8 +37,8 @@ export function eventJson(event: HistoryEvent, options: HistoryJsonOptions): Eve
     owner: owner === undefined ? null : hex64(owner),
     ...(ttlMs === undefined ? {} : { ttlMs: Number(ttlMs) }),
     version: event.version ?? null,
-    before: stateJson(event.before, path, options),
-    after: stateJson(event.after, path, options),
+    before: stateJson(event.before, pathBytes, options),
+    after: stateJson(event.after, pathBytes, options),
     ...auditJson(event),
   }
 }
@@ -48,10 +50,10 @@ function auditJson({ audited }: HistoryEvent): AuditJson {
 }
 
 /** A null state means that the znode does not exist. An undefined field is unknown, and is left out. */
-function stateJson(state: ZnodeState | null, path: string, options: HistoryJsonOptions): StateJson | null {
+function stateJson(state: ZnodeState | null, path: Uint8Array, options: HistoryJsonOptions): StateJson | null {
   if (state === null) return null
   const { data, dataBytes, version, acl, aversion } = state
-  const json: StateJson = data === undefined ? {} : dataJson({ path: Buffer.from(path), data }, options)
+  const json: StateJson = data === undefined ? {} : dataJson({ path, data }, options)
   // The size of a value can be known even if the value itself is not.
   if (data === undefined && dataBytes !== undefined) json.dataBytes = dataBytes
   if (version !== undefined) json.version = version
@@ -65,11 +67,14 @@ function stateJson(state: ZnodeState | null, path: string, options: HistoryJsonO
  * of the whole run, and `result` last.
  */
 export function historyDocument(path: string, recursive: boolean, options: Omit<HistoryJsonOptions, 'decode'>) {
-  const events: EventJson[] = []
+  // The events take less memory than their JSON forms, which are created while they are printed.
+  const events: HistoryEvent[] = []
+  let eventOptions: HistoryJsonOptions = options
   const findings: Finding[] = []
   return {
     events(part: HistoryEvents): void {
-      for (const event of part.events) events.push(eventJson(event, { ...options, decode: part.decode }))
+      for (const event of part.events) events.push(event)
+      eventOptions = { ...options, decode: part.decode }
     },
     end(part: HistoryLogEnd | HistoryDone): void {
       findings.push(...part.findings)
@@ -79,7 +84,7 @@ export function historyDocument(path: string, recursive: boolean, options: Omit<
       recursive,
       fromZxid,
       toZxid,
-      events,
+      events: jsonArray(events, (event) => eventJson(event, eventOptions)),
       eventsOmitted: omitted,
       findings,
     }),

@@ -14,7 +14,7 @@ import type { Cause, ZnodeEvent } from '../../datadir/history/znode-events.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { CsvOptions } from '../common/csv.ts'
-import { jsonLine } from '../common/json.ts'
+import { plainJsonLine } from '../common/json.ts'
 import { printable } from '../common/style.ts'
 import { eventCsv, HISTORY_CSV_HEADER } from './history-csv.ts'
 import { changeDiff } from './history-diff.ts'
@@ -36,7 +36,8 @@ export function historyRenderer(
   const formatEvent = createEventFormatter(options)
   if (options.format === 'csv') write(HISTORY_CSV_HEADER)
   return ({ events, decode }) => {
-    for (const event of events) write(formatEvent(event, { ...options, decode }))
+    const eventOptions = { ...options, decode }
+    for (const event of events) write(formatEvent(event, eventOptions))
   }
 }
 
@@ -44,7 +45,7 @@ function createEventFormatter({
   format,
   style,
 }: HistoryRenderOptions): (event: HistoryEvent, options: EventOptions) => string {
-  if (format === 'jsonl') return (event, options) => jsonLine(eventJson(event, options))
+  if (format === 'jsonl') return (event, options) => plainJsonLine(eventJson(event, options))
   if (format === 'csv') return eventCsv
 
   // The heading names the file and the day, and is printed only when it changes.
@@ -64,18 +65,14 @@ function eventText(event: HistoryEvent, clock: string, options: EventOptions): s
   const { color } = options.style
   const change = color[CHANGE_COLORS[event.change]](event.change.padEnd('created'.length))
   const title = `${color.dim(`${clock} ${hex64(event.zxid).padEnd(ZXID_WIDTH)}`)} ${change} ${printable(event.path)}`
-  const diffLines = changeDiff(event, options).map(({ sign, text }) =>
-    color[sign === '-' ? 'red' : 'green'](`${sign} ${text}`),
-  )
-  const details = [
-    originText(event),
-    auditText(event),
-    unrecordedDeletionText(event),
-    versionChangeText(event),
-    ...diffLines,
-  ]
-  const detailLines = details.filter((line) => line !== '').map((line) => `${INDENT}${line}\n`)
-  return `${title}\n${detailLines.join('')}`
+  let text = `${title}\n`
+  for (const line of [originText(event), auditText(event), unrecordedDeletionText(event), versionChangeText(event)]) {
+    if (line !== '') text += `${INDENT}${line}\n`
+  }
+  for (const { sign, text: line } of changeDiff(event, options)) {
+    text += `${INDENT}${color[sign === '-' ? 'red' : 'green'](`${sign} ${line}`)}\n`
+  }
+  return text
 }
 
 /** Describes what made the change: a client's request, the end of a session, or a cleanup by the servers. */

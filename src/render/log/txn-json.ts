@@ -46,10 +46,17 @@ export function txnJson(batch: DumpBatch, row: number, options: TxnJsonOptions):
 const MAX_DATE_MS = 8_640_000_000_000_000n
 const MIN_DATE_MS = -MAX_DATE_MS
 
+/** Formatting a date is slow, and consecutive transactions are usually in the same second. */
+let lastSecond = { seconds: Number.NaN, text: '' }
+
 /** Formats a time as ISO 8601 with milliseconds. Null for 0 and for times outside the range of `Date`. */
 export function timeText(timeMs: bigint): string | null {
   if (timeMs === 0n || timeMs > MAX_DATE_MS || timeMs < MIN_DATE_MS) return null
-  return new Date(Number(timeMs)).toISOString()
+  const seconds = Math.floor(Number(timeMs) / 1000)
+  if (seconds !== lastSecond.seconds) {
+    lastSecond = { seconds, text: new Date(seconds * 1000).toISOString().slice(0, -'000Z'.length) }
+  }
+  return `${lastSecond.text}${String(Number(timeMs) - seconds * 1000).padStart(3, '0')}Z`
 }
 
 function bodyJson(type: number, body: TxnBody, options: BodyOptions): TxnBodyJson {
@@ -92,7 +99,7 @@ function multiOpJson({ type, data, body }: SubTxn, options: BodyOptions): TxnBod
 /** Outputs an undecoded body as base64 in the field `name`. An omitted or redacted body is replaced by its size. */
 function rawBodyJson(name: string, bytes: Uint8Array, options: BodyOptions): OmittedDataJson {
   if (!options.data) return { dataBytes: bytes.length }
-  return isRedactedBody(bytes, options) ? redactedJson(bytes) : { [name]: base64(bytes) }
+  return isRedactedBody(bytes, options) ? redactedJson(bytes) : { [name]: bytes.toBase64() }
 }
 
 interface Payload {
@@ -133,8 +140,4 @@ export function aclJson(acls: AclList): AclJson {
 
 function textOrNull(path: Text): string | null {
   return path === null ? null : textOf(path)
-}
-
-function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64')
 }

@@ -19,7 +19,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { printable, type Style } from '../common/style.ts'
 import type { LineForm } from './fast-lines.ts'
 import { type BodyOptions, permsText, type TxnJsonOptions, timeText } from './txn-json.ts'
-import { dataText, lengthText } from './value-text.ts'
+import { dataText, kernelStyle, lengthText } from './value-text.ts'
 
 export interface TxnTextOptions extends TxnJsonOptions {
   readonly style: Style
@@ -59,6 +59,7 @@ export function txnTextForm(textOptions: TxnTextOptions): LineForm {
       const recordAt = table[2 * row]!
       return changedHeader(dayAndClock(log.file, view.getBigInt64(recordAt + FIELD.timeMs)).head)
     },
+    textStyle: ({ decode }) => kernelStyle(textOptions, decode),
     line: (batch, row) => {
       const options: LineOptions = { ...textOptions, decode: batch.decode }
       const { header, body } = txnAt(batch, row)

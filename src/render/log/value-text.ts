@@ -5,13 +5,15 @@
  */
 
 import { isUtf8 } from 'node:buffer'
+import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
+import type { TextStyle } from '../../formats/kernel/text-style.ts'
 import { publicFields } from '../../formats/payload/secrets.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { Text } from '../../formats/txnlog/types.ts'
 import { decodedText } from '../common/decoded-text.ts'
 import { isRedacted } from '../common/redaction.ts'
 import { printable, shortened } from '../common/style.ts'
-import type { LineOptions } from './txn-text.ts'
+import type { LineOptions, TxnTextOptions } from './txn-text.ts'
 
 const MAX_UTF8_BYTES = 4
 
@@ -36,9 +38,20 @@ export function dataText(
     if (from > 0) return `…${rawText(value.subarray(from), dataWidth)} ${size}`
   }
 
-  const payload = decode?.(path, value)
-  const payloadText = payload ? decodedText(payload, dataWidth) : null
-  return `${payloadText ?? rawText(value, dataWidth)} ${size}`
+  const payload = decode && payloadText(decode(path, value), dataWidth)
+  return `${payload ?? rawText(value, dataWidth)} ${size}`
+}
+
+/** What a kernel needs to write the same text. It is never given a value that may be a secret. */
+export function kernelStyle({ style, dataWidth }: TxnTextOptions, decode: PayloadDecoder | undefined): TextStyle {
+  return {
+    hasColors: style.color.level > 0,
+    decodedText: decode && ((path, value) => payloadText(decode(path, value), dataWidth)),
+  }
+}
+
+function payloadText(payload: ReturnType<PayloadDecoder>, width: number): string | null {
+  return payload ? decodedText(payload, width) : null
 }
 
 /** A shortened value shows this many bytes even in hexadecimal. */
@@ -60,7 +73,7 @@ function excerptStart(value: Uint8Array, other: Uint8Array, width: number): numb
 const startsUtf8Character = (byte: number): boolean => byte >> 6 !== 0b10
 
 function rawText(value: Uint8Array, width: number): string {
-  if (!isUtf8(value)) return `0x${shortened(Buffer.from(value.subarray(0, width)).toString('hex'), width)}`
+  if (!isUtf8(value)) return `0x${shortened(value.subarray(0, width).toHex(), width)}`
   // One character more than fits is decoded, so that `shortened` adds its ellipsis.
   const start = textOf(value.subarray(0, (width + 1) * MAX_UTF8_BYTES))
   return `"${shortened(printable(start), width)}"`

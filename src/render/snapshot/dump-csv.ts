@@ -68,7 +68,7 @@ export function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): 
   }
 
   const kernelFormat = options.rawCsv ? 'rawCsv' : 'csv'
-  // The kernel cannot decode values. An undefined format bypasses it, so that `line` formats every znode.
+  // The kernel writes decoded values only as text. An undefined format leaves every znode to `line`.
   const format = decoded ? undefined : kernelFormat
   const writeNodes = nodeWriter({ ...options, format, acl: cachedAclFields, line }, write)
   write(csvLine(columns))

@@ -31,8 +31,7 @@ export function textRenderer(options: SnapshotRenderOptions, write: WriteBytes):
   const writeNodes = nodeWriter(
     {
       ...options,
-      // The kernel writes neither colours nor decoded values. An undefined format leaves every znode to `line`.
-      format: color.level > 0 || options.decoded ? undefined : 'text',
+      format: 'text',
       acl: nodeAclText,
       line: (batch, row) => nodeText(batch, row, options),
     },

@@ -9,6 +9,7 @@ import { nodeAt } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
 import type { TxnTextOptions } from '../log/txn-text.ts'
+import { kernelStyle } from '../log/value-text.ts'
 
 export interface NodeForm extends TxnTextOptions {
   /** If undefined, the kernel is bypassed and `line` formats every line. */
@@ -42,12 +43,13 @@ function writeWithKernel(
   write: WriteBytes,
 ): void {
   const { lines, count } = batch
+  const style = kernelStyle(form, batch.decode)
   // The kernel stops before this row, because it cannot redact.
   let secretRow = form.data && !form.showSecrets ? nextSecretNode(batch, 0) : count
   let row = 0
   while (row < count) {
     if (secretRow < row) secretRow = nextSecretNode(batch, row)
-    row = lines.write(format, row, secretRow, form.data, form.dataWidth)
+    row = lines.write(format, row, secretRow, form.data, form.dataWidth, style)
     const stop = lines.stop()
     if (stop === NODE_LINE_STOP.newAcl && trySetAcl(batch, row, form)) continue
 

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
@@ -25,6 +26,8 @@ interface Form {
   readonly data: boolean
   /** Characters of data in text. */
   readonly dataWidth: number
+  readonly color?: boolean
+  readonly decoded?: boolean
 }
 
 const FORMS: readonly Form[] = [
@@ -35,12 +38,13 @@ const FORMS: readonly Form[] = [
   { format: 'text', data: true, dataWidth: 40 },
   { format: 'text', data: true, dataWidth: 3 },
   { format: 'text', data: false, dataWidth: 40 },
+  { format: 'text', data: true, dataWidth: 40, color: true, decoded: true },
 ]
 
 /** What the fast writer prints, and the plain one. */
 async function bothWays(file: string, form: Form): Promise<{ fast: string; plain: string }> {
   const fast: Uint8Array[] = []
-  const style = createStyle({ color: false, unicode: false })
+  const style = createStyle({ color: form.color ?? false, unicode: false })
   const render = dumpRenderer({ style, ...form }, (bytes) => fast.push(Buffer.from(bytes as Uint8Array)))
   const text = txnTextForm({ style, ...form })
   const csv = txnCsvForm(form)
@@ -50,7 +54,7 @@ async function bothWays(file: string, form: Form): Promise<{ fast: string; plain
   }
   let plain = form.format === 'csv' ? csv.header : ''
   const options = { logPaths: [file], filter: {}, juteMaxbuffer: 1_048_575, progress: noProgress }
-  for await (const part of dumpLogs({ ...options, signal: new AbortController().signal })) {
+  for await (const part of dumpLogs({ ...options, decode: form.decoded, signal: new AbortController().signal })) {
     if (part.kind !== 'records') continue
     render.records(part)
     for (let row = 0; row < part.count; row++) {
@@ -194,6 +198,16 @@ describe('unusual records', () => {
     )
   })
 
+  test.each([1, 40, 2_000_000])('decoded values that expand or hold a secret, at width %i', async (dataWidth) => {
+    const values = [gzipSync('ä'.repeat(20_000)), '{ "a": "😀" }', 'a\tb', Uint8Array.of(0, 0, 0, 7), '', null]
+    const txns = values.map((value, i) => create(BigInt(i + 1), '/a', value))
+    txns.push(create(9n, '/config/users/alice', '{"config":{"SCRAM-SHA-256":"salt=hush"}}'))
+    const { fast, plain } = await bothWays(written(txns), { ...FORMS[7]!, dataWidth })
+    expect(fast).toBe(plain)
+    expect(fast).toContain('int32 7')
+    expect(fast).not.toContain('hush')
+  })
+
   test('a record with another date between two records of the same second', async () => {
     const timeMs = 1_763_000_000_000n
     const txns = [0n, -5n, 0n, timeMs, 5n].map((time, i) => create(BigInt(i), '/a', 'x', { timeMs: time || timeMs }))
@@ -210,7 +224,7 @@ describe('unusual records', () => {
       fc.property(any, fc.bigInt({ min: -(1n << 63n), max: (1n << 63n) - 1n }), async (bodies, timeMs) => {
         const txns = bodies.map(([type, bytes], i) => txn(BigInt(i), type, { kind: 'unknown', bytes }, { timeMs }))
         const file = written(txns)
-        for (const form of [FORMS[0]!, FORMS[2]!, FORMS[4]!]) {
+        for (const form of [FORMS[0]!, FORMS[2]!, FORMS[4]!, FORMS[7]!]) {
           const { fast, plain } = await bothWays(file, form)
           expect(fast).toBe(plain)
         }

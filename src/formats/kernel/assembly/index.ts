@@ -17,6 +17,7 @@ import { adler32, endOfNonZero, search } from './scan'
 export { find, needleAt } from './find'
 export { errorNamesAt, prefixAt, setPrefix } from './jsonl'
 export { linesAt, lineStop, secondTextAt, setSecond, writeLines } from './lines'
+export { setTextStyle } from './text-style'
 export { adler32, endOfNonZero, search }
 
 /** Stop kinds; ../stop.ts has the same list. */

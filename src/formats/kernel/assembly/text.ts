@@ -6,7 +6,8 @@ import { permissions } from './acl'
 import { fieldsEnd, fieldPosition, int, bytesLeft, long, openFields, skipAcl, skipValue, readLength, skip } from './fields'
 import { errorNameAt } from './jsonl'
 import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from './output'
-import { ANY_WIDTH, printable, writeValue } from './printable'
+import { ANY_WIDTH, printable } from './printable'
+import { CYAN, DIM, END_COLOR, END_DIM, GREEN, hasColors, MAGENTA, RED, sgr, writeStyledValue } from './text-style'
 import { typeName } from './toolkit'
 
 const TYPE_WIDTH: u32 = 15
@@ -24,6 +25,7 @@ export function textLine(
   ms: u32,
 ): bool {
   width = dataWidth
+  sgr(DIM)
   const start = position()
   copy(second, secondLength)
   milliseconds(ms)
@@ -31,6 +33,7 @@ export function textLine(
   id(bswap<u64>(load<u64>(record, 24)), 11)
   id(bswap<u64>(load<u64>(record, 12)), 18)
   const indent = position() - start
+  sgr(END_DIM)
   const type = <i32>bswap<u32>(load<u32>(record, 40))
   openFields(record + 44, record + 12 + length)
   if (type == 14) return multi(indent)
@@ -54,10 +57,25 @@ function pad(start: u32, columns: u32): void {
 }
 
 function line(type: i32): bool {
+  sgr(colorOf(type))
   const start = position()
   if (!typeName(type)) return false
-  pad(start, TYPE_WIDTH)
+  endType(start)
   return body(type) && endLine()
+}
+
+function colorOf(type: i32): u32 {
+  if (type == -1) return RED
+  if (type == 1 || type == 15 || type == 19 || type == 21 || type == -10) return GREEN
+  return type == 2 || type == 20 ? MAGENTA : CYAN
+}
+
+/** Pads the name of a type, ends its colour, and adds a space. */
+function endType(start: u32): void {
+  pad(start, TYPE_WIDTH)
+  moveTo(position() - 1)
+  sgr(END_COLOR)
+  byte(0x20)
 }
 
 function body(type: i32): bool {
@@ -115,6 +133,7 @@ function path(): bool {
 
 /** Writes path, [ephemeral | ttl], data, acl. In the record, the flags follow the ACL. */
 function createFields(type: i32): bool {
+  const pathAt = fieldPosition()
   if (!path()) return false
   const value = skipValue()
   const acl = skipAcl()
@@ -130,20 +149,17 @@ function createFields(type: i32): bool {
     if (bytesLeft() < 1) return false
     if (load<u8>(fieldPosition()) != 0) put('  ephemeral')
   }
-  openFields(value, end)
-  data()
-  return isOpenAcl(acl) || list(acl, end)
+  return data(pathAt, value) && (isOpenAcl(acl) || list(acl, end))
 }
 
 function setDataFields(): bool {
+  const pathAt = fieldPosition()
   if (!path()) return false
   const value = skipValue()
   if (value == 0 || bytesLeft() < 4) return false
   put('  version ')
   decimal(int())
-  openFields(value, fieldsEnd())
-  data()
-  return true
+  return data(pathAt, value)
 }
 
 function setAclFields(): bool {
@@ -186,11 +202,10 @@ function list(at: u32, end: u32): bool {
   return true
 }
 
-/** Writes the value at here() as text or in hexadecimal, followed by its size. */
-function data(): void {
-  const length = readLength()
+/** Writes a value and its size. */
+function data(pathAt: u32, valueAt: u32): bool {
   put('  ')
-  writeValue(fieldPosition(), length, width)
+  return writeStyledValue(pathAt, valueAt, width)
 }
 
 function error(): bool {
@@ -209,6 +224,7 @@ function error(): bool {
 
 /** The old format and a bare digest (12 bytes, version 2) have no list. */
 function closeSession(): bool {
+  sgr(MAGENTA)
   const start = position()
   put('closeSession')
   const bare = bytesLeft() == 0 || (bytesLeft() == 12 && bswap<u32>(load<u32>(fieldPosition())) == 2)
@@ -216,12 +232,16 @@ function closeSession(): bool {
   const count = bare ? 0 : int()
   if (count < 0) return false
   if (count > 0) {
-    pad(start, TYPE_WIDTH)
+    endType(start)
     put('removes')
     for (let i = 0; i < count; i++) {
       byte(0x20)
       if (!path()) return false
     }
+  } else if (hasColors) {
+    // The padding is inside the colour, so only the space after it is trimmed.
+    endType(start)
+    moveTo(position() - 1)
   }
   return endLine()
 }
@@ -242,9 +262,10 @@ function multi(indent: u32): bool {
     failed = failed || type == -1
     skip(length)
   }
+  sgr(CYAN)
   const start = position()
   put('multi')
-  pad(start, TYPE_WIDTH)
+  endType(start)
   decimal(count)
   put(' operations')
   if (failed) put(', failed: nothing applied')

@@ -1,5 +1,6 @@
 import type { LogExports } from '../../kernel/create.ts'
-import { growingMemory, instantiate } from '../../kernel/webassembly.ts'
+import { instantiateStyled, PLAIN_TEXT, type TextStyle } from '../../kernel/text-style.ts'
+import { growingMemory } from '../../kernel/webassembly.ts'
 import {
   FIRST_FREE,
   type NodeStop,
@@ -15,7 +16,10 @@ import { USAGE_NUMBERS, type UsageCounter } from './usage.ts'
 import { WASM_BASE64 } from './wasm.ts'
 
 interface Exports
-  extends Pick<LogExports, 'memory' | 'stopKind' | 'stopAt' | 'lineStop' | 'reserve' | 'adler32' | 'linesAt'> {
+  extends Pick<
+    LogExports,
+    'memory' | 'stopKind' | 'stopAt' | 'lineStop' | 'reserve' | 'adler32' | 'linesAt' | 'setTextStyle'
+  > {
   readonly maxZxid: { readonly value: bigint }
   readonly maxTimeMs: { readonly value: bigint }
   readonly digestSum: { readonly value: bigint }
@@ -60,7 +64,7 @@ const MIN_INT64 = -(1n << 63n)
 
 /** Throws `environment.webassembly`. */
 export function createSnapshotKernel(): SnapshotKernel {
-  const kernel = instantiate<Exports>(WASM_BASE64)
+  const { kernel, setStyle } = instantiateStyled<Exports>(WASM_BASE64)
   const memory = growingMemory(kernel, { first: FIRST_FREE, tableAt: TABLE_AT, words: ROWS * ROW_WORDS })
   return {
     ...memory,
@@ -76,7 +80,7 @@ export function createSnapshotKernel(): SnapshotKernel {
       digest: BigInt.asUintN(64, kernel.digestSum.value),
       asciiDigest: BigInt.asUintN(64, kernel.asciiDigestSum.value),
     }),
-    lines: nodeLines(kernel, memory.bytes),
+    lines: nodeLines(kernel, memory.bytes, setStyle),
     usage: usageCounter(kernel),
   }
 }
@@ -92,14 +96,15 @@ function usageCounter(kernel: Exports): UsageCounter {
 /** The text capacity of a slot in assembly/lines.ts. */
 const MAX_ACL_BYTES = 1000
 
-function nodeLines(kernel: Exports, bytes: () => Uint8Array): NodeLines {
+function nodeLines(kernel: Exports, bytes: () => Uint8Array, setStyle: (style: TextStyle) => void): NodeLines {
   let at = OUTPUT_AT
   return {
     reset() {
       at = OUTPUT_AT
       kernel.resetLines()
     },
-    write(format, row, count, data, width) {
+    write(format, row, count, data, width, style = PLAIN_TEXT) {
+      setStyle(style)
       const to = OUTPUT_AT + OUTPUT_BYTES
       const next = kernel.writeNodes(NODE_LINE_FORMAT[format], TABLE_AT, row, count, data ? 1 : 0, width, at, to)
       at = kernel.linesAt()

@@ -1,3 +1,5 @@
+import type { TextStyle } from '../../kernel/text-style.ts'
+
 /** The reason why a line writer stopped before the last row. The values must match assembly/lines.ts. */
 export const NODE_LINE_STOP = {
   done: 0,
@@ -18,7 +20,14 @@ export interface NodeLines {
   /** Clears the cached ACL texts for a new format or snapshot. */
   reset(): void
   /** Writes rows [row, count) and returns the first unwritten row. `width` limits values in the text format. */
-  write(format: keyof typeof NODE_LINE_FORMAT, row: number, count: number, data: boolean, width: number): number
+  write(
+    format: keyof typeof NODE_LINE_FORMAT,
+    row: number,
+    count: number,
+    data: boolean,
+    width: number,
+    style?: TextStyle,
+  ): number
   stop(): NodeLineStop
   /** Returns the text written since the last call. It is valid until the next `write`. */
   take(): Uint8Array

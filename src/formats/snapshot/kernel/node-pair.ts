@@ -7,7 +7,8 @@
 
 import { INT_BYTES } from '../../jute/sizes.ts'
 import { VECTOR_GAP } from '../../kernel/kernel.ts'
-import { instantiate, noKernelMemory, type WasmMemory } from '../../kernel/webassembly.ts'
+import { instantiateStyled, type StyledExports } from '../../kernel/text-style.ts'
+import { noKernelMemory } from '../../kernel/webassembly.ts'
 import { AFTER_DATA_BYTES } from '../node.ts'
 import { TABLE_AT } from './kernel.ts'
 import { WASM_BASE64 } from './wasm.ts'
@@ -22,8 +23,7 @@ type WriteChange = (
   rightAcl: number,
 ) => number
 
-interface Exports {
-  readonly memory: WasmMemory
+interface Exports extends StyledExports {
   reserve(bytes: number): number
   compareNodes(left: number, right: number): number
   readonly changeText: WriteChange
@@ -54,7 +54,7 @@ const CACHE_AT = RIGHT_AT + RIGHT_BYTES + VECTOR_GAP
 
 /** Throws `environment.webassembly`. */
 export function createNodePair(cacheBytes: number): NodePair {
-  const kernel = instantiate<Exports>(WASM_BASE64)
+  const { kernel } = instantiateStyled<Exports>(WASM_BASE64)
   if (!kernel.reserve(CACHE_AT + cacheBytes)) throw noKernelMemory()
   return new NodePair(kernel, cacheBytes)
 }

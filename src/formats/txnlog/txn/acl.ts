@@ -7,9 +7,11 @@ import { type JuteWriter, juteWriter } from '../../jute/writer.ts'
 import type { Acl, AclList } from '../types.ts'
 
 export function readAcls(input: JuteReader): AclList {
-  const count = input.count()
-  if (count === null) return null
-  return Array.from({ length: count }, () => ({ perms: input.int(), scheme: input.buffer(), id: input.buffer() }))
+  return input.vector(readAcl)
+}
+
+function readAcl(input: JuteReader): Acl {
+  return { perms: input.int(), scheme: input.buffer(), id: input.buffer() }
 }
 
 export function writeAcls(output: JuteWriter, acls: AclList): void {

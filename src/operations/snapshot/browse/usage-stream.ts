@@ -39,6 +39,7 @@ interface Listing {
 }
 
 const OUTSIDE_TARGET = -1
+const NO_CHILDREN: readonly Usage[] = []
 const NOTHING_OMITTED: Omitted = { children: 0, nodes: 0, dataBytes: 0 }
 /** The number of extra entries that may accumulate before the list is trimmed. */
 const TRIM_SLACK = 1000
@@ -105,11 +106,13 @@ export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions):
     const childListing = listings[level] ?? null
     if (childListing !== null) trim(childListing, maxListed)
     const prefixPath = pathText(paths[level]!, 0, counters[slot + USAGE_LEVEL.pathBytes]!)
+    // Every znode may be listed, so empty parts are shared, and a list is copied to drop its spare capacity.
     const prefixUsage = {
       path: prefixPath,
-      ...subtreeSize,
-      children: childListing?.listed ?? [],
-      omitted: childListing?.omitted ?? NOTHING_OMITTED,
+      nodes: subtreeSize.nodes,
+      dataBytes: subtreeSize.dataBytes,
+      children: childListing?.listed.slice() ?? NO_CHILDREN,
+      omitted: childListing?.omitted.children ? childListing.omitted : NOTHING_OMITTED,
     }
     if (parentListing === null) {
       usage = prefixUsage
@@ -232,7 +235,7 @@ function slotOf(level: number): number {
 }
 
 function pathText(bytes: Uint8Array, from: number, to: number): string {
-  return from === to ? '/' : textOf(bytes.subarray(from, to))
+  return from === to ? '/' : textOf(bytes, from, to)
 }
 
 type SubtreeSize = Pick<Usage, 'nodes' | 'dataBytes'>

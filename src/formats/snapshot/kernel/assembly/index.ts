@@ -18,6 +18,7 @@ import { adler32 } from '../../../kernel/assembly/scan'
 import { addToDigest, resetDigest } from './digest'
 
 export { adler32 }
+export { setTextStyle } from '../../../kernel/assembly/text-style'
 export { changeJson, changeText, compareNodes } from './diff'
 export { digestSum, asciiDigestSum } from './digest'
 export { aclSlotAt, linesAt, lineStop, resetLines, setAcl, writeNodes } from './lines'

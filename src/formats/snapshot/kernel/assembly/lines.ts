@@ -10,7 +10,8 @@ import { base64 } from '../../../kernel/assembly/base64'
 import { csvText, csvValue, setRawCsv } from '../../../kernel/assembly/csv-field'
 import { jsonString } from '../../../kernel/assembly/json-string'
 import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from '../../../kernel/assembly/output'
-import { ANY_WIDTH, printable, writeValue } from '../../../kernel/assembly/printable'
+import { ANY_WIDTH, printable } from '../../../kernel/assembly/printable'
+import { CYAN, DIM, END_COLOR, END_DIM, sgr, writeStyledValue, YELLOW } from '../../../kernel/assembly/text-style'
 import { isUtf8 } from '../../../kernel/assembly/utf8'
 
 /** Why the writer stopped; ../lines.ts has the same list. */
@@ -320,6 +321,7 @@ function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: 
   const owner = long(stat + 44)
   const mtime = long(stat + 24)
   if (mtime < 0 || mtime > LAST_MS) return false
+  sgr(DIM)
   const start = position()
   if (mtime == 0) byte(0x2d)
   else writeTimestamp(mtime, 0x20)
@@ -327,14 +329,14 @@ function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: 
   put('0x')
   hex(<u64>long(stat + 8))
   padTo(start + 36)
-  typeName(owner)
-  padTo(start + 47)
+  sgr(END_DIM)
+  kindLabel(owner)
   if (dataAt == at + 4) byte(0x2f)
   else if (!printable(at + 4, dataAt, ANY_WIDTH)) return false
   put('  version ')
   decimal(int(stat + 32))
   put('  ')
-  writeValue(dataAt + 4, int(dataAt), data ? width : 0)
+  if (!writeStyledValue(at, dataAt, data ? width : 0)) return false
   if (isTtl(owner)) {
     put('  ttl ')
     decimal(owner & 0xffffffffff)
@@ -346,6 +348,19 @@ function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: 
   copy(acl, aclLength)
   byte(0x0a)
   return true
+}
+
+/** Writes the padded kind of a znode, and a space. */
+function kindLabel(owner: i64): void {
+  const isPersistent = owner == 0
+  if (!isPersistent) sgr(owner == i64.MIN_VALUE || isTtl(owner) ? CYAN : YELLOW)
+  const start = position()
+  typeName(owner)
+  if (!isPersistent) {
+    padTo(start + 10)
+    sgr(END_COLOR)
+  }
+  byte(0x20)
 }
 
 /** Pads to `column` with at least one space. */
