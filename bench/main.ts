@@ -20,6 +20,7 @@ import { member } from './member.ts'
 import { nextStart } from './next-start.ts'
 import { parquet } from './parquet.ts'
 import { preflight } from './preflight.ts'
+import { readers } from './readers.ts'
 import { relay } from './relay.ts'
 import { repair } from './repair.ts'
 import { restoring } from './restore.ts'
@@ -47,6 +48,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   snapshot,
   'snapshot-diff': snapshotDiff,
   'snapshot-ls': snapshotLs,
+  readers,
   parquet,
   restore: restoring,
   inspect: inspectOffline,
