@@ -83,7 +83,10 @@ export async function nextStartsOf(
     pod: options.pods?.get(member.key)?.start,
     loaded: costly?.replays.get(member.id)?.loaded,
   }))
-  const sharedAnswers = [...securityAnswers, ...(costly?.answers ?? [])]
+  // A rolling update may end a pod between its response and the probe of its ports.
+  const isBeingReplaced = ({ question, server }: Answer): boolean =>
+    question === 'paths' && probedMembers.some(({ id, pod }) => id === server && pod?.revision?.isAutomatic)
+  const sharedAnswers = [...securityAnswers, ...(costly?.answers ?? [])].filter((one) => !isBeingReplaced(one))
 
   function startOf(member: KnownMember): MemberStart {
     const kept = keptOf(member)

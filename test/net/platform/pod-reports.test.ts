@@ -65,11 +65,7 @@ test.each<[string, Replay, object]>([
   ],
   ['failed-mount', { denied: ['statefulset'] }, { problem: expect.stringContaining('ConfigMap zk-scripts') }],
   ['deleted-claim', {}, { fault: 'moved-data', problem: expect.stringContaining('claim data-zk-1 is being deleted') }],
-  [
-    'failed-mount',
-    { denied: ['table'] },
-    { why: 'Forbidden: user monitor may not get configmaps in namespace default' },
-  ],
+  ['healthy', { denied: ['table'] }, { why: 'Forbidden: user monitor may not get configmaps in namespace default' }],
   ['missing-objects', { denied: ['statefulset'] }, { why: expect.stringContaining('may not get statefulsets') }],
   ['healthy', { denied: ['pod'] }, { answer: 'unknown' }],
 ])('the next start of a pod in %s with %j', async (name, replay, outcome) => {
