@@ -11,7 +11,7 @@ export type OrderFinding = Pick<Finding, 'code' | 'severity' | 'message' | 'evid
 export const GAP_CODES: ReadonlySet<string> = new Set(['log.gap', 'log.epoch-step'])
 
 const MISSING_LOG_REMEDY =
-  'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise find the missing log.'
+  'If the member belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes. Otherwise find the missing log.'
 const SEPARATE_SNAPSHOTS_HINT =
   'No snapshots were found. If they are in a separate directory, pass it too: a snapshot from the leader (SNAP sync) can explain this gap. '
 
@@ -76,6 +76,7 @@ export function outOfOrderFinding(previousZxid: bigint, zxid: bigint): OrderFind
   const epochs =
     epochOf(zxid) < epochOf(previousZxid) ? `, epoch ${epochOf(zxid)} after epoch ${epochOf(previousZxid)}` : ''
   const message = `${hex64(zxid)} comes after ${hex64(previousZxid)}${epochs}: servers apply it anyway`
-  const remedy = 'Do not start a server from this file: it mixes two histories.'
+  const remedy =
+    'A server applies the records in file order, which can undo newer writes. Before a start, run zkops data doctor.'
   return makeFinding('log.out-of-order', 'error', message, { evidence: { servers: SERVERS.replayed }, remedy })
 }

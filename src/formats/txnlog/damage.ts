@@ -6,7 +6,7 @@ import type { FramingFault } from './proof.ts'
 import type { Rest } from './rest.ts'
 
 export const RESYNC =
-  'If the server belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes.'
+  'If the server belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes.'
 export const COPY_FIRST =
   'Copy the directory before starting the server: the first start overwrites the remaining data.'
 

@@ -17,7 +17,7 @@ export const LOG_FINDINGS = {
     cause: 'Lost sectors, a sparse copy, or a restore from a bad block.',
     evidence: 'A record length of 0, followed by records with valid checksums.',
     remedy:
-      'Do not start the server: all releases treat a length of 0 as the end of the file and silently drop the rest. If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise back up all files, then salvage the log.',
+      'Do not start the server: all releases treat a length of 0 as the end of the file and silently drop the rest. If the member belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes. Otherwise back up all files, then salvage the log.',
     source: 'Util.readTxnBytes: length 0 is the end of the file',
   },
   'log.checksum': {
@@ -25,7 +25,7 @@ export const LOG_FINDINGS = {
     cause: 'A flipped bit on disk or in memory, an overwritten block, or a manual edit.',
     evidence: 'The Adler-32 of the payload differs from the stored checksum.',
     remedy:
-      'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise restore a backup and its logs, or see in "zkops data doctor" what a truncation would drop. All releases refuse to start, so nothing is lost yet. Never recompute the checksum (TxnLogToolkit -r): the server would apply the damaged record.',
+      'If the member belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes. Otherwise restore a backup and its logs, or see in "zkops data doctor" what a truncation would drop. All releases refuse to start, so nothing is lost yet. Never recompute the checksum (TxnLogToolkit -r): the server would apply the damaged record.',
     source: 'FileTxnIterator.next, "CRC check failed"; ZOOKEEPER-2994',
   },
   'log.length': {
@@ -42,7 +42,7 @@ export const LOG_FINDINGS = {
     cause: 'A flipped bit in the end marker, or in a length field that now points elsewhere.',
     evidence: 'The byte that was found, and whether valid records follow.',
     remedy:
-      'Do not start the server: all releases drop the rest of the file and only log "Last transaction was partial", as they do for a harmless incomplete last record. If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise back up all files, then salvage the log.',
+      'Do not start the server: all releases drop the rest of the file and only log "Last transaction was partial", as they do for a harmless incomplete last record. If the member belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes. Otherwise back up all files, then salvage the log.',
     source: 'FileTxnIterator.next, Util.readTxnBytes',
   },
   'log.undecodable': {
@@ -97,12 +97,13 @@ export const LOG_FINDINGS = {
       'A log or part of a log was deleted, purged, or dropped during an earlier start. After a SNAP sync, a gap is normal if a snapshot covers it.',
     evidence: 'The zxids on both sides, and whether a snapshot exists at or after the last missing zxid.',
     remedy:
-      'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Up to 3.9.3, a server starts and serves wrong data. 3.9.4 and later refuse a gap during replay, but not one directly after the snapshot.',
+      'If the member belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes. Up to 3.9.3, a server starts and serves wrong data. 3.9.4 and later refuse a gap during replay, but not one directly after the snapshot.',
     source: 'ZKDatabase.addCommittedProposal (3.9.4); ZOOKEEPER-4925',
   },
   'log.duplicate': {
-    summary: 'Two adjacent records have the same zxid.',
-    cause: 'A request that could not be marshalled is logged as an error with the current zxid; or a copied record.',
+    summary: 'Two adjacent records have the same zxid, or a run of records is repeated.',
+    cause:
+      'A request that could not be marshalled is logged as an error with the current zxid; or a follower logged records again while it synchronized.',
     evidence: 'Both zxids and offsets.',
     remedy: 'None. All releases tolerate duplicate zxids.',
     source: 'PrepRequestProcessor.pRequestHelper',

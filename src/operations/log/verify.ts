@@ -10,11 +10,13 @@
 
 import type { LogFile } from '../../datadir/data-files.ts'
 import { headerFindings, logDirectoryFindings, nameFindings, strayFindings } from '../../datadir/read/file-findings.ts'
-import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions, readLog } from '../../datadir/read/read-logs.ts'
 import { payloadLength, recordIndex } from '../../datadir/read/record-table.ts'
+import { withHarmlessRepeats } from '../../datadir/read/repeated-records.ts'
 import { type Gap, orderCheck } from '../../datadir/read/zxid-order.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { type ChainOptions, judgedInChain } from '../../datadir/startup/replaced-damage.ts'
+import { createKernel } from '../../formats/kernel/create.ts'
 import type { LogHeader } from '../../formats/txnlog/header.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { oldPayloadLimit, refusedByOlder, withLaterReleases } from '../../formats/txnlog/servers.ts'
@@ -22,6 +24,7 @@ import type { Tail } from '../../formats/txnlog/tail.ts'
 import { deferredFiles } from '../../io/deferred-files.ts'
 import { type Finding, hasError, makeFinding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
+import { noProgress } from '../../support/progress.ts'
 import { VerifyAhead } from './verify-ahead.ts'
 
 export interface VerifiedLog {
@@ -98,7 +101,9 @@ export async function verifyLogs(
       files.push(toVerifiedLog(part, tally))
       if (part.end.kind === 'records') headers.push({ file: part.log.file, header: part.end.header })
       const judged = await judgedInChain(part, logs, options)
-      findings.push(...nameFindings(part.log, tally.firstZxid), ...order.endOfFile(), ...judged.findings)
+      const readAgain = () => readLog(createKernel(), part.log, false, {}, { ...options, progress: noProgress })
+      const orderFindings = await withHarmlessRepeats(order.endOfFile(), readAgain)
+      findings.push(...nameFindings(part.log, tally.firstZxid), ...orderFindings, ...judged.findings)
       if (tally.longRecordFinding !== undefined) findings.push(tally.longRecordFinding)
       tally = emptyTally()
     }

@@ -114,7 +114,7 @@ const MEANINGS: Readonly<Record<OneSidedRun['kind'], (run: OneSidedRun, other: S
 const REMEDIES: Readonly<Partial<Record<OneSidedRun['kind'], string>>> = {
   branch:
     'Check a third member. If it also has logs from that time without these records, the member drops them when it rejoins (TRUNC). If it has them, they were committed, and the other side has lost them.',
-  hole: 'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise fill the gap with zkops log patch.',
+  hole: 'If the member belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes. Otherwise fill the gap with zkops log patch.',
 }
 
 /** Reports the gaps that both sides have, unless a gap is expected, or each side received a snapshot there. */

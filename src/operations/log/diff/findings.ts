@@ -34,7 +34,7 @@ export const DIFF_FINDINGS = {
       'A log was deleted, lost or damaged, or the server itself left the gap (ZOOKEEPER-4394, 4925). If it has a snapshot after the gap, its data may still be correct.',
     evidence: 'The missing zxids, and the zxids before and after the gap.',
     remedy:
-      'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise fill the gap from the complete side with zkops log patch.',
+      'If the member belongs to a running ensemble, resync it with zkops data repair, which first checks that the others have its writes. Otherwise fill the gap from the complete side with zkops log patch.',
     source: 'ZKDatabase.addCommittedProposal (3.9.4); ZOOKEEPER-4925',
   },
   'diff.snapshot-sync': {
