@@ -418,10 +418,15 @@ export abstract class ZkopsCommand extends Command {
     return undefined
   }
 
-  protected override async finally(_error: Error | undefined): Promise<void> {
+  /** The notes explain the paths in suggested commands, which are printed only if there is a problem. */
+  protected noteTemporaryNames(): void {
     this.sink?.flush()
-    // The notes explain the paths in suggested commands, which are printed only if there is a problem.
-    if (process.exitCode) for (const text of temporaryNameNotes()) this.note(printable(text))
+    const notes = temporaryNameNotes()
+    if (process.exitCode) for (const text of notes) this.note(printable(text))
+  }
+
+  protected override async finally(_error: Error | undefined): Promise<void> {
+    this.noteTemporaryNames()
     await shutDown()
     if (this.exitsAfterOutput) setImmediate(() => process.exit())
     // Exit explicitly, because a pending read would keep the process alive.

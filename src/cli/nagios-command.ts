@@ -1,4 +1,5 @@
-import { nagiosUnknown } from '../render/health/nagios.ts'
+import { nagiosFailure } from '../render/health/nagios.ts'
+import { ServerDownError } from '../support/errors.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { describeError } from './error-text.ts'
 import { ExitCode, noMemberResponds } from './exit-codes.ts'
@@ -21,12 +22,13 @@ export abstract class NagiosCommand extends ZkopsCommand {
   // The manifest generator stops at the first base class that declares no static properties.
   static override enableJsonFlag = true
 
-  /** A plugin writes only to stdout, and reports every error as UNKNOWN, including invalid flags. */
+  /** A plugin writes only to stdout, and reports errors there too, including invalid flags. */
   protected override async catch(error: unknown): Promise<unknown> {
     if (!/(^|\s)--format[ =]nagios(\s|$)/.test(this.argv.join(' '))) return super.catch(error)
     const { json } = describeError(error, { bin: this.config.bin, command: this.id, argv: this.argv })
-    this.output.write(nagiosUnknown(json.error.message))
-    process.exitCode = NAGIOS_CODE.unknown
+    const status = error instanceof ServerDownError ? 'critical' : 'unknown'
+    this.output.write(nagiosFailure(status, json.error.message))
+    process.exitCode = NAGIOS_CODE[status]
     return undefined
   }
 }

@@ -1,3 +1,4 @@
+import { stepsText } from '../render/config/steps.ts'
 import { type PreChecks, prechecksText } from '../render/reconfig/prechecks.ts'
 import { configDiffsText } from '../render/roll/config-diffs.ts'
 import { rollTimingText } from '../render/roll/roll.ts'
@@ -8,11 +9,16 @@ interface PreparedOnlineChange {
   readonly change: Change
   readonly prechecks?: PreChecks
   readonly files?: Parameters<typeof configDiffsText>[0]
+  readonly next?: readonly string[]
   /** Writes the plan to a file. */
   readonly save?: (file: string) => Promise<void>
 }
 
-export type CheckedResult = (PlanResult | ChangeResult) & { readonly prechecks: PreChecks }
+export type CheckedResult = (PlanResult | ChangeResult) & {
+  readonly prechecks: PreChecks
+  /** @description What you have to do, in order: before a refused change, or else after the change. */
+  readonly next?: readonly string[]
+}
 
 /** A command that changes a live ensemble. A failed check after the change gives exit code 1. */
 export abstract class OnlineChangeCommand extends ChangeCommand {
@@ -30,12 +36,15 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
     this.print(prechecksText(this.completed(prepared.prechecks ?? []), outcome, style))
     this.print(configDiffsText(prepared.files ?? [], style))
     const { output } = flags
+    const { next = [] } = prepared
     const result = await this.change(
       change,
       output === undefined ? flags : { ...flags, 'dry-run': true, execute: false },
     )
     if (output !== undefined && result.refused === null) await save?.(output)
     this.print(rollTimingText(result, style))
+    const title = result.refused === null ? 'After the change' : 'The whole change takes these steps'
+    if (!('stopped' in result && result.stopped)) this.print(stepsText(title, this.completed({ next }).next))
     return { ...result, ...details }
   }
 }

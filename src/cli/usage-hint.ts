@@ -25,6 +25,7 @@ export function usageHint(
 ): string | undefined {
   const { argv = [], usage } = context
   if (context.hasTarget) return hint
+  if (message.includes('--format=html') && usage?.flags?.html) return 'For an HTML report, pass --html FILE.'
   const connectSuggestion = connectHint(message, argv, usage)
   if (connectSuggestion !== undefined) {
     return redactSecretArguments(connectSuggestion, secretArguments({ argv, environment: {} }))

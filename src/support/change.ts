@@ -66,6 +66,8 @@ export interface Refusal {
   readonly why: string
   /** Evidence that the change would be unsafe. */
   readonly counterexample: Readonly<Record<string, unknown>> | null
+  /** @description The steps that make the change in another way, in order. The further lines of a step are to be pasted. */
+  readonly next?: readonly string[]
 }
 
 /** A refusal with the code `refused.NAME`, which must be declared in codes/. */

@@ -96,6 +96,9 @@ export class ZkopsError extends Error {
   }
 }
 
+/** A command cannot begin, and the cause shows that the server is down. For a monitor, that is a verdict. */
+export class ServerDownError extends ZkopsError {}
+
 /** The kind of an error code: the part before the first dot. */
 export function errorKind(code: ErrorCode): ErrorKind {
   return code.split('.', 1)[0] as ErrorKind

@@ -27,9 +27,11 @@ export function registerTemporaryName(directory: string, name: string, note?: st
   if (note !== undefined) notesByDirectory.set(directory, note)
 }
 
-/** The notes about the names that have appeared in text output. */
+/** The notes about the names that have appeared in text output since the last call. */
 export function temporaryNameNotes(): readonly string[] {
-  return [...notesToPrint]
+  const notes = [...notesToPrint]
+  notesToPrint.clear()
+  return notes
 }
 
 export function hasTemporaryPath(chunk: string | Uint8Array): boolean {

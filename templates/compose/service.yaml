@@ -23,7 +23,7 @@
     networks:
       default:
         aliases: [{{host}}]
-    # The port is published on loopback only.
+    # The port is published on loopback only. To choose another one, set the variable in the file .env of this directory.
     ports: ["127.0.0.1:{{publishedPort}}:{{clientPort}}"]
     ulimits:
       nofile: {{openFiles}}

@@ -42,10 +42,10 @@ refuse_shared_directory() {
 To give the job a directory of its own, run this as root and install it again: $remedy"
 }
 
-# Prints what the job in file $1 works on: its servers, or else its ensemble, zoo.cfg or repository.
+# Prints what the job in file $1 works on: its servers, or else its inventory, ensemble, zoo.cfg or repository.
 subjects() {
-  for pattern in '--connect[ =]' '--ensemble[ =]' '(--config|backup create|backup archive)[ =]' '--repo[ =]'; do
-    grep -v '^#' "$1" | grep -oE -e "${pattern}[^ ;]+" | sed 's/.*[ =]//' | tr -d "\"'" | tr , '\n' | sort -u | grep . && return
+  for pattern in '--connect[ =]' '--inventory[ =]' '--ensemble[ =]' '(--config|backup create|backup archive)[ =]' '--repo[ =]'; do
+    grep -v '^#' "$1" | grep -oE -e "${pattern}('[^']*'|[^ ;]+)" | sed -E "s/^$pattern//" | tr -d "\"'" | tr , '\n' | sort -u | grep . && return
   done
 }
 
@@ -53,7 +53,7 @@ subjects() {
 refuse_other_ensemble() {
   if [ -n "$replace" ] || [ ! -f "$2" ] || ! old=$(subjects "$2") || subjects "$1" | grep -qixF -e "$old"; then return; fi
   case $1 in
-    zkops-health-* | zkops-certs-* | zkops-metrics-* | zkops-backup-[aeh]*) keep='generate this one again with another --name' ;;
+    zkops-health-* | zkops-certs-* | zkops-metrics-* | zkops-backup-[aeh]* | zkops-purge-engine-*) keep='generate this one again with another --name' ;;
     *) keep='rename the files of this one, and any --state in them' ;;
   esac
   fail "$2 is the job of $(printf '%s\n' "$old" | paste -sd ,), and was not changed.
@@ -104,7 +104,7 @@ report() {
     *) echo "Installed $job, but its first run failed with exit code $1." >&2; status=1 ;;
   esac
   case $command in
-    *' --only '* | *' --local'*) ;;
+    *' --only '* | *' --local'* | *' --connect '*://*) ;;
     *'zkops health check --connect'*)
       echo 'This job does not watch disks: for that, install the job zkops-disk on each member ("zkops help monitoring").'
       case $command in *' --tls-'* | *' --client-config '*) return ;; esac

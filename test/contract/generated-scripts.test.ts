@@ -6,6 +6,12 @@ import { ROOT } from '../helpers/cli/run.ts'
 
 /** For each test file, the templates that it runs. */
 const RUN_BY: Readonly<Record<string, readonly string[]>> = {
+  'e2e/hosts/compose-guide.hosts.test.ts': [
+    'cron/zkops-backup-engine',
+    'cron/zkops-purge-engine',
+    'timer/zkops-backup-engine.service',
+    'timer/zkops-purge-engine.service',
+  ],
   'e2e/completion.slow.test.ts': ['completion/_zkops', 'completion/zkops.bash', 'completion/zkops.fish'],
   'e2e/config/start-live.server.test.ts': ['container/probe.sh', 'container/start.sh'],
   'e2e/health/templates-live.server.test.ts': [

@@ -16,7 +16,9 @@ import { createWriteChange, type Draft, draftOf } from '../files/write.ts'
 import { type Phase, phase } from './job.ts'
 
 /** An update has no effect when it is repeated. */
-export type InventoryUpdate = Partial<Pick<DiscoveredEnsemble, 'servers' | 'removed' | 'renamed' | 'fields'>>
+export type InventoryUpdate = Partial<
+  Pick<DiscoveredEnsemble, 'servers' | 'removed' | 'renamed' | 'fields' | 'serverFields'>
+>
 
 /** The inventory that lists the target's servers. A sandbox also appears as an inventory, but has a JSON record. */
 export function inventoryFile({ source, servers }: Target): string | undefined {

@@ -155,7 +155,15 @@ export default class ConfigGenerate extends ChangeCommand {
       await this.targets.base({ ...selector, reaches: 'hosts' }),
       await this.targets.saved(selector),
     ]
-    const options = { ...jobOptions(flags), hasDefaultName, output: flags.output!, target, saved, signal: this.signal }
+    const options = {
+      ...jobOptions(flags),
+      hasDefaultName,
+      output: flags.output!,
+      sudo: sudo === true,
+      target,
+      saved,
+      signal: this.signal,
+    }
     const { change, diffs, next } = await planJobs(options)
 
     const { style } = this.stdoutTerminal

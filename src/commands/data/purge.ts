@@ -12,6 +12,7 @@ import { type PurgeChange, type PurgeOptions, planPurge } from '../../operations
 import { purgeFailureText } from '../../render/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
+import { areStreamsMerged } from '../../support/merged-streams.ts'
 
 type PurgeFlags = FlagValues<typeof DataPurge.flags> & ExecutionFlags
 
@@ -72,7 +73,9 @@ export default class DataPurge extends ChangeCommand {
       this.print(`Server ${member}:\n`)
       this.targets.selectMember(member)
       this.withReason(await this.purge(undefined, { ...flags, member }))
+      this.noteTemporaryNames()
       exitCodes.push(Number(process.exitCode ?? ExitCode.Ok))
+      process.exitCode = ExitCode.Ok
     }
     process.exitCode = Math.max(...exitCodes)
     return undefined
@@ -81,7 +84,7 @@ export default class DataPurge extends ChangeCommand {
   /** A job discards stdout, so the reason for a failure is repeated on stderr, which cron mails. */
   private withReason(result: PlanResult | ChangeResult): PlanResult | ChangeResult {
     const reason = purgeFailureText(result)
-    if (reason === undefined || this.jsonEnabled() || process.stdout.isTTY) return result
+    if (reason === undefined || this.jsonEnabled() || process.stdout.isTTY || areStreamsMerged()) return result
     this.output.flush()
     this.note(reason, 'error')
     return result

@@ -4,8 +4,7 @@ import { example } from '../../cli/base-command.ts'
 import { liveContext } from '../../cli/flags/live.ts'
 import { installOf, JOINER_FLAGS, PLAN_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
-import { type PreparedReconfig, prepareReconfig } from '../../operations/reconfig/change.ts'
-import { stepsText } from '../../render/config/steps.ts'
+import { prepareReconfig } from '../../operations/reconfig/change.ts'
 
 export default class ReconfigAdd extends OnlineChangeCommand {
   static override summary = 'Add servers to a running ensemble.'
@@ -37,7 +36,7 @@ export default class ReconfigAdd extends OnlineChangeCommand {
     }),
   }
 
-  async run(): Promise<CheckedResult & Pick<PreparedReconfig, 'next'>> {
+  async run(): Promise<CheckedResult> {
     const { argv, flags } = await this.parse(ReconfigAdd)
     const request = { kind: 'add', servers: argv as string[], specs: flags.spec ?? [] } as const
     const options = {
@@ -45,8 +44,6 @@ export default class ReconfigAdd extends OnlineChangeCommand {
       request,
       install: installOf(flags, this.progress),
     }
-    const result = await this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
-    this.print(stepsText('The whole addition takes these steps', this.completed(result).next ?? []))
-    return result
+    return this.applyPrepared(await prepareReconfig(options, liveContext(this.signal)), flags)
   }
 }

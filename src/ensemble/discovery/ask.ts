@@ -87,7 +87,7 @@ async function askContainer(executor: Executor, name: string, search: Search): P
   const prelude = await preludeOf(inspection, null)
   if (prelude instanceof ZkopsError) return prelude
   return parseScriptResult(
-    await runScript(executor, `${prelude}\n${script}`, { ...options, temporary: runArguments(inspection) }),
+    await runScript(executor, `${prelude}\n${script}`, { ...options, temporary: await runArguments(inspection) }),
   )
 }
 

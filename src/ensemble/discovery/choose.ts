@@ -192,9 +192,7 @@ function onlyInContainers(containers: readonly string[], { isRoot }: HostReport,
     return new ZkopsError('usage', `${message}, which this login cannot enter`, { hint })
   }
   const flags = containers.map((container) => `--connect ${container}`).join(' or ')
-  const listCommand = `${containers[0]!.split(':')[0]} ps`
-  const names = containers.length > 1 && !arePods ? ` "${listCommand}" shows their names.` : ''
-  return new OnlyInContainersError('usage', message, { hint: `Pass ${flags}.${names}` })
+  return new OnlyInContainersError('usage', message, { hint: `Pass ${flags}.` })
 }
 
 function severalServers(servers: readonly FoundServer[], report: HostReport, address: HostAddress): ZkopsError {

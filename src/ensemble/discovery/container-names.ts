@@ -4,8 +4,9 @@
  */
 
 import type { MissingContainer } from '../../config/inventory/inventory.ts'
+import { composeLabel } from '../../net/platform/compose-project.ts'
 import type { Container } from '../../net/platform/container.ts'
-import type { InspectedContainer } from '../../net/platform/container-state.ts'
+import { type InspectedContainer, recreationRemedy } from '../../net/platform/container-state.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type ContainerAddress, hostAddressText } from '../../support/host-address.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -28,11 +29,10 @@ export interface ListedContainer extends InspectedContainer {
 }
 
 export const nameOf = ({ Name = '' }: ListedContainer): string => Name.replace(/^\//, '')
-const labelOf = ({ Config }: ListedContainer, key: string): string | undefined =>
-  Config?.Labels?.[`com.docker.compose.${key}`]
 
-/** A container of `docker compose run` has the labels of its service, but is not a member. */
-const isOneOff = (container: ListedContainer): boolean => labelOf(container, 'oneoff') === 'True'
+/** The containers of `docker compose run` and of a hook have the labels of their service, but are not members. */
+const isOneOff = (container: ListedContainer): boolean =>
+  composeLabel(container, 'oneoff') === 'True' || composeLabel(container, 'hook') !== undefined
 
 /** Podman lists no network for a container on that of the host. */
 const networksOf = ({ HostConfig, NetworkSettings }: ListedContainer): readonly string[] =>
@@ -47,7 +47,7 @@ export function containerNamed(
   const matches = firstNonEmpty([
     containers.filter((container) => nameOf(container) === name),
     containers.filter(({ Id }) => Id?.startsWith(name)),
-    containers.filter((container) => labelOf(container, 'service') === name && !isOneOff(container)),
+    containers.filter((container) => composeLabel(container, 'service') === name && !isOneOff(container)),
   ])
   if (matches.length < 2) return matches[0]
 
@@ -70,7 +70,7 @@ export function containersFor(
   const hasName = (container: ListedContainer): boolean => isKnownAs(container, host, ownNetworks)
 
   const others = containers.filter((container) => container !== origin && !isOneOff(container))
-  const inProject = others.filter((container) => labelOf(container, 'project') === labelOf(origin, 'project'))
+  const inProject = others.filter((container) => composeLabel(container, 'project') === composeLabel(origin, 'project'))
   const sameImage = inProject.filter(({ Image }) => Image === origin.Image)
   const sharesNetwork = (container: ListedContainer): boolean =>
     networksOf(container).some((network) => ownNetworks.includes(network))
@@ -109,13 +109,18 @@ export function missingMember(
   host: string,
   unasked: readonly ListedContainer[],
   engine: Container,
+  upCommand?: string,
 ): MissingContainer | undefined {
   if (!unasked.every(isPaused)) return undefined
   const subject = `the container of server ${id} (${host})`
   const [paused] = unasked.map(nameOf)
   if (paused === undefined) {
-    const remedy = `Create it again with its volumes. If a systemd unit runs it, the cause is in the journal of that unit. To list the containers, run: ${engine.command('ps', '-a').text}`
-    return { state: 'missing', reason: `${subject} does not exist`, remedy }
+    const general = `Create it again with its volumes. If a systemd unit runs it, the cause is in the journal of that unit. To list the containers, run: ${engine.command('ps', '-a').text}`
+    return {
+      state: 'missing',
+      reason: `${subject} does not exist`,
+      remedy: upCommand ? recreationRemedy(upCommand) : general,
+    }
   }
   const reason = `${subject} does not run, and container ${paused} is paused`
   return { state: 'missing', reason, remedy: `Resume it: ${engine.command('unpause', paused).text}` }
@@ -152,7 +157,12 @@ function isKnownAs(container: ListedContainer, host: string, networks: readonly 
   const attachments = Object.entries(container.NetworkSettings?.Networks ?? {})
   return attachments.some(([network, { Aliases, IPAddress, IPAMConfig }]) => {
     if (!networks.includes(network)) return false
-    const names = [nameOf(container), container.Config?.Hostname, labelOf(container, 'service'), ...(Aliases ?? [])]
+    const names = [
+      nameOf(container),
+      container.Config?.Hostname,
+      composeLabel(container, 'service'),
+      ...(Aliases ?? []),
+    ]
     const addresses = [IPAddress, IPAMConfig?.IPv4Address]
     return names.includes(host) || names.includes(firstLabel(host)) || addresses.includes(host)
   })

@@ -4,15 +4,15 @@ import type { TargetServer } from '../../config/inventory/target.ts'
 import { hostKind } from '../../config/topology.ts'
 import { isThisMachine } from '../../hosts/member-host.ts'
 import { addressesOf } from '../../net/lookup.ts'
-import { type Run, runWithin } from '../../net/platform/ask.ts'
+import { inspectAll, inspectContainer, type Run, runWithin } from '../../net/platform/ask.ts'
+import { findUpCommand } from '../../net/platform/compose-project.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { optionsOfEngine } from '../../net/platform/engine-scope.ts'
 import { readScope, scopedTool } from '../../net/platform/read-scope.ts'
-import { utf8 } from '../../net/remote/frame.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
-import { attempt } from '../../support/errors.ts'
 import type { ContainerAddress } from '../../support/host-address.ts'
 import { call } from '../../support/shell-words.ts'
+import { isPlainHost } from '../network/script.ts'
 import { askNamed, askPeer, executorOf } from './ask.ts'
 import {
   containerNamed,
@@ -29,27 +29,11 @@ import { findMembers, namedServer } from './members.ts'
 import type { Confirmed, Discovery, Pinned, Reach, Search, Way } from './model.ts'
 import type { HostReport } from './report.ts'
 
-/** The output for this many containers stays within the size limit of a query. */
-const INSPECTED_AT_ONCE = 100
-
-const CONTAINER_IDS = /^[0-9a-f]{12,64}$/gm
-
 const runIn = ({ timeoutMs, signal }: Search): Run => runWithin({ timeoutMs: execTimeoutMs(timeoutMs), signal })
 
 /** Undefined if the engine does not list them. */
-export async function listContainers(way: Way, search: Search): Promise<readonly ListedContainer[] | undefined> {
-  const { engineCommand } = containerOf(executorOf(way))!
-  const run = runIn(search)
-  const listing = await run(engineCommand('ps', '-a', '-q'))
-  if (listing.problem !== undefined) return undefined
-  const ids = listing.text.match(CONTAINER_IDS) ?? []
-  const containers: ListedContainer[] = []
-  for (let start = 0; start < ids.length; start += INSPECTED_AT_ONCE) {
-    const { text } = await run(engineCommand('container', 'inspect', ...ids.slice(start, start + INSPECTED_AT_ONCE)))
-    containers.push(...(attempt(() => [...JSON.parse(utf8(text))]) ?? []))
-  }
-  return containers
-}
+export const listContainers = (way: Way, search: Search): Promise<readonly ListedContainer[] | undefined> =>
+  inspectAll(containerOf(executorOf(way))!, runIn(search))
 
 function wayOf(address: ContainerAddress, { sudo }: Search): Way {
   const { scheme, name } = address
@@ -57,6 +41,18 @@ function wayOf(address: ContainerAddress, { sudo }: Search): Way {
     `${sudo ? 'sudo -n ' : ''}${call(scheme, ...options)} exec -i ${name} sh -c`
   const exec = execWith(optionsOfEngine(scheme, address))
   return { name: `${scheme}://${name}`, exec, unpinnedExec: execWith([]), host: name }
+}
+
+/** A process shows only the id of its container. Replaces each such address in `text` whose engine tells the name. */
+export async function withContainerNames(text: string, search: Search): Promise<string> {
+  let named = text
+  for (const [address, scheme, id] of text.matchAll(/(docker|podman):\/\/([\da-f]{12,64})/g)) {
+    const way = wayOf({ scheme, name: id } as ContainerAddress, search)
+    const inspected = await inspectContainer(containerOf(executorOf(way))!, runIn(search))
+    const name = typeof inspected === 'object' ? nameOf(inspected) : ''
+    if (isPlainHost(name)) named = named.replace(address, `${scheme}://${name}`)
+  }
+  return named
 }
 
 /** Adds the current engine to an address that names none. */
@@ -145,7 +141,9 @@ export function peersInEngine(
     if (!isOnHost && !(await isContainerName(host, origin))) return undefined
     // An address of the host names no container, so one of another project or release may be the member.
     const unasked = isOnHost ? siblingsOf(origin, containers).filter((other) => !asked.includes(nameOf(other))) : []
-    const platform = missingMember(id, host, [...silent, ...unasked], containerOf(executorOf(way))!)
+    const engine = containerOf(executorOf(way))!
+    const upCommand = await findUpCommand({ name: host, isHost: true }, [origin], engine, runIn(search))
+    const platform = missingMember(id, host, [...silent, ...unasked], engine, upCommand)
     return platform && { kind: 'absent', why: platform.reason, platform }
   }
 

@@ -6,7 +6,7 @@ import type { Container } from '../../net/platform/container.ts'
 import { logsCommand, readLogsCommand } from '../../net/platform/container-logs.ts'
 import { type InspectedContainer, judgeContainer } from '../../net/platform/container-state.ts'
 import { utf8 } from '../../net/remote/frame.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { ServerDownError, type ZkopsError } from '../../support/errors.ts'
 import { SECRET_STEM } from '../../support/secrets.ts'
 
 const SHOWN_LINES = 5
@@ -27,7 +27,7 @@ export async function failedContainerError(
   const lines = new Set(utf8(text).match(/\S.*/g))
   const shownLines = [...lines].map((line) => (MAY_HAVE_SECRET.test(line) ? REDACTED : line.slice(0, MAX_LINE_LENGTH)))
   const logText = problem === undefined && lines.size > 0 ? `; its log ends with: ${shownLines.join('; ')}` : ''
-  return new ZkopsError('server.refused', `${reason}, and has no ZooKeeper configuration${logText}`, {
+  return new ServerDownError('server.refused', `${reason}, and has no ZooKeeper configuration${logText}`, {
     hint: `If it should run a server, its entry point has failed before it wrote zoo.cfg. For the whole log, run: ${logsCommand(container).text}`,
   })
 }

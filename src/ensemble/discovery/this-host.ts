@@ -16,6 +16,7 @@ import {
   chooseServer,
   isSettledByProcesses,
   neighbourNote,
+  OnlyInContainersError,
   selectedIn,
   unreadError,
 } from './choose.ts'
@@ -55,7 +56,13 @@ export async function askThisHost(address: HostAddress, search: Search): Promise
     const { askNamed } = await import('./ask.ts')
     report = await askNamed(wayToThisHost(search), search, selector)
   }
-  return { ...chooseServer(report, address), report }
+  try {
+    return { ...chooseServer(report, address), report }
+  } catch (error) {
+    if (!(error instanceof OnlyInContainersError)) throw error
+    const { withContainerNames } = await import('./containers.ts')
+    throw new OnlyInContainersError('usage', error.message, { hint: await withContainerNames(error.hint!, search) })
+  }
 }
 
 /** Names the chosen server for the user, and says what sudo would add. */

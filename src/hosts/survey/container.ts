@@ -44,7 +44,7 @@ export async function surveyContainer(
 
   const prelude = await preludeOf(inspection, executor.config)
   if (prelude instanceof ZkopsError) return failed(prelude)
-  const throughTemporary = asStoppedContainer(await survey(prelude, runArguments(inspection)), inspection)
+  const throughTemporary = asStoppedContainer(await survey(prelude, await runArguments(inspection)), inspection)
   const failure = registerVolumes(inspection, throughTemporary)
   return failure === undefined ? throughTemporary : failed(failure)
 }

@@ -38,6 +38,6 @@ export function withMissingContainers(members: readonly ObservedMember[]): reado
   if (!members.some(({ answer }) => answer?.relay !== undefined)) return members
   return members.map((member) => {
     const platform = platformOf(member)
-    return platform?.state === 'missing' ? explainedBy(member, { ...platform, state: 'down' }) : member
+    return platform?.state === 'missing' ? explainedBy(member, { ...platform, state: 'down', isMissing: true }) : member
   })
 }

@@ -7,6 +7,7 @@ import { attempt, attemptUnless, ZkopsError } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { capture, type Limits, type Output } from '../remote/capture.ts'
 import type { Executor, MemberCommand } from '../remote/command.ts'
+import { utf8 } from '../remote/frame.ts'
 import { type Container, containerOf } from './container.ts'
 import { type InspectedContainer, judgeContainer, judgeMissingContainer } from './container-state.ts'
 import type { PlatformState } from './model.ts'
@@ -28,6 +29,8 @@ export type Run = (command: MemberCommand) => Promise<Output>
 /** A rolling restart polls a member five times a second. */
 const CACHE_MS = 3000
 const MAX_BYTES = 4 << 20
+/** The output for this many containers stays within `MAX_BYTES`. */
+const INSPECTED_AT_ONCE = 100
 const CONTAINER_ID = /^[0-9a-f]{12,64}(?=\r?$)/gm
 const JSON_START = /^(?:\[\s*)?\{/m
 const UNREADABLE = 'the output is not a JSON object'
@@ -118,8 +121,33 @@ export const getter =
 
 async function queryContainer(container: Container, run: Run): Promise<Reply> {
   const inspection = await inspectContainer(container, run)
-  if (inspection === undefined) return judgeMissingContainer(container)
+  if (inspection === undefined) return judgeMissingContainer(container, await upCommandOf(container, run))
   return isQueryError(inspection) ? inspection : judgeContainer(inspection, container)
+}
+
+/** Undefined unless a Compose project on the engine, or that of `exec`, defines the container. */
+async function upCommandOf(container: Container, run: Run): Promise<string | undefined> {
+  const { findUpCommand, UP } = await import('./compose-project.ts')
+  const { platform, name, command } = container
+  if (platform !== 'compose') return findUpCommand({ name }, (await inspectAll(container, run)) ?? [], container, run)
+  const { text } = await run(command('config', '--services'))
+  return text.split(/\s+/).includes(name) ? command(...UP, name).text : undefined
+}
+
+/** All containers of the engine. Undefined if it does not list them. */
+export async function inspectAll(
+  { engineCommand }: Container,
+  run: Run,
+): Promise<readonly InspectedContainer[] | undefined> {
+  const listing = await run(engineCommand('ps', '-a', '-q'))
+  if (listing.problem !== undefined) return undefined
+  const ids = listing.text.match(CONTAINER_ID) ?? []
+  const containers: InspectedContainer[] = []
+  for (let start = 0; start < ids.length; start += INSPECTED_AT_ONCE) {
+    const { text } = await run(engineCommand('container', 'inspect', ...ids.slice(start, start + INSPECTED_AT_ONCE)))
+    containers.push(...(attempt(() => [...JSON.parse(utf8(text))]) ?? []))
+  }
+  return containers
 }
 
 /** Returns the error of a query that has failed, and undefined if the container does not exist. */

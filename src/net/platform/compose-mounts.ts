@@ -7,6 +7,7 @@ export interface ServiceVolume {
   readonly type?: string
   readonly source?: string
   readonly target: string
+  readonly read_only?: boolean
 }
 
 export interface ServiceVolumes {

@@ -93,12 +93,19 @@ function judgeStatus({ State, RestartCount = 0 }: InspectedContainer, container:
   return { state: 'down', reason: `${subject} ${STOPPED[status]}${details}`, remedy }
 }
 
-export function judgeMissingContainer(container: Container): PlatformState {
+/** `upCommand` creates the container of a Compose service. */
+export const recreationRemedy = (upCommand: string): string =>
+  `If its volumes are gone too, wait until the other members have a leader, because it would vote without data. To create it again, run: ${upCommand}`
+
+/** `upCommand` is known if Compose has a service for the container. */
+export function judgeMissingContainer(container: Container, upCommand?: string): PlatformState {
+  const reason = `${subjectOf(container)} does not exist`
+  if (upCommand !== undefined) return { state: 'missing', reason, remedy: recreationRemedy(upCommand) }
   const scope = container.platform === 'compose' ? 'project' : 'user'
   const list = container.command('ps', ...(container.tool === 'podman-compose' ? [] : ['-a'])).text
   return {
     state: 'missing',
-    reason: `${subjectOf(container)} does not exist`,
-    remedy: `Check the name, context and ${scope} in exec. To list the containers there, run: ${list}`,
+    reason,
+    remedy: `If it was removed, create it again with its volumes, as "docker compose up" does. Otherwise check the name, context and ${scope} in exec. To list the containers there, run: ${list}`,
   }
 }

@@ -78,6 +78,12 @@ export function containerOf(executor: Executor): Container | undefined {
   return directContainer ?? words.map(inScript).find((container) => container !== undefined)
 }
 
+/** Whether `exec` enters a container of Docker, Podman or Compose. Throws `usage` for an invalid `exec`. */
+export function isOnEngine(executor: Executor): boolean {
+  const platform = containerOf(executor)?.platform
+  return platform === 'docker' || platform === 'compose'
+}
+
 function containerIn(commandLine: CommandLine): Container | undefined {
   const line = splitAtVerb(commandLine)
   if (line === undefined) return undefined

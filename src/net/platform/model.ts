@@ -11,6 +11,8 @@ export interface PlatformState {
   readonly isCrashLoop?: true
   /** @description The kubelet of the pod's node does not respond. */
   readonly isNodeSilent?: true
+  /** @description The member is down because its container or pod does not exist. */
+  readonly isMissing?: true
   readonly reason: string
   readonly remedy: string
 }

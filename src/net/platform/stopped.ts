@@ -66,8 +66,9 @@ export async function temporaryFor(executor: Executor, signal: AbortSignal): Pro
 }
 
 /** The `run` command for a container with the image, volumes and identity of the inspected one, but no server. */
-export function runArguments({ container, inspected }: Omit<Inspection, 'run'>, ...flags: string[]): readonly string[] {
-  const { Id, Image = '', Config, HostConfig } = inspected
+export async function runArguments(inspection: Inspection, ...flags: string[]): Promise<readonly string[]> {
+  const { container, inspected } = inspection
+  const { Id, Config, HostConfig } = inspected
   const values = [
     ['volumes-from', Id],
     ['user', container.options.user ?? Config?.User],
@@ -79,7 +80,13 @@ export function runArguments({ container, inspected }: Omit<Inspection, 'run'>, 
   ].flatMap(([name, value]) => (value ? [`--${name}=${value}`] : []))
   // A log driver would store or forward the data files that a script prints.
   const isolation = ['--network=none', '--log-driver=none', '--no-healthcheck', '--entrypoint=']
-  return ['run', '--rm', '-i', ...isolation, ...values, ...flags, Image]
+  return ['run', '--rm', '-i', ...isolation, ...values, ...flags, await imageOf(inspection)]
+}
+
+/** The containerd image store drops an id when its tag is built again. The files are then read with the new image. */
+async function imageOf({ container, inspected: { Image = '', Config }, run }: Inspection): Promise<string> {
+  const { problem = '' } = await run(container.engineCommand('image', 'inspect', Image))
+  return /no such image/i.test(problem) ? (Config?.Image ?? Image) : Image
 }
 
 /** Podman reports the mode in an annotation. Its `auto` would choose other ids for another container. */
@@ -99,7 +106,7 @@ function labelOptions({ ProcessLabel, HostConfig }: InspectedContainer): readonl
 
 /** Undefined if a temporary container starts beside the running one, and has the access to the paths that `exec` has. */
 export async function temporaryRefusal(
-  inspection: Omit<Inspection, 'run'>,
+  inspection: Inspection,
   executor: Executor,
   paths: readonly string[],
   signal: AbortSignal,
@@ -108,7 +115,7 @@ export async function temporaryRefusal(
   // Prints a `denied` section for each path that exists, but cannot be listed or written.
   const script =
     'for path do [ ! -e "$path" ] || { ls "$path/" >/dev/null && [ -w "$path" ]; } || section denied "$path"; done'
-  const options = { args: paths, temporary: runArguments(inspection, '--read-only'), signal }
+  const options = { args: paths, temporary: await runArguments(inspection, '--read-only'), signal }
   const { failure, sections } = await runScript({ ...executor, reachesStopped: false }, script, options)
   const why = failure?.message ?? sections.map(({ detail }) => `a temporary container cannot write to ${detail}`)[0]
   if (why === undefined) return undefined

@@ -31,7 +31,7 @@ export function platformRefusal(servers: readonly InventoryServer[]): Refusal | 
 
 export function containerRefusal(isPod: boolean): Refusal {
   const platform = isPod ? 'Kubernetes' : 'Compose or Docker'
-  const guide = isPod ? 'kubernetes' : 'templates'
+  const guide = isPod ? 'kubernetes' : 'compose'
   return refusal('other-command', `${platform} creates the members, so --install cannot. See: zkops help ${guide}`)
 }
 

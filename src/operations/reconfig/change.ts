@@ -14,10 +14,12 @@ import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { enableCommand } from '../../ensemble/member-command.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { isReplaced } from '../../net/observe/model.ts'
+import type { ParsedMembership } from '../../quorum/membership.ts'
 import { type Change, emptyPlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { NOTHING_TO_UNDO } from '../../support/plan-phrases.ts'
+import { containerRefusal } from '../install/host-refusals.ts'
 import type { InstallOptions } from '../install/hosts.ts'
 import { applyReconfig, type ReconfigWork } from './apply/apply.ts'
 import { planOf } from './apply/steps.ts'
@@ -25,6 +27,8 @@ import { stopsOf } from './apply/stop-plan.ts'
 import { type CheckedPlan, firstRefusalIn, planAndCheck } from './checked-plan.ts'
 import { checkAuthorization } from './checks/authorised.ts'
 import type { PreCheck } from './checks/check-result.ts'
+import { containerRecord } from './containers/record.ts'
+import { runsOnEngine, stepsAfter, stepsBefore, withMembersPorts } from './containers/steps.ts'
 import type { InstallRecord, Joining } from './install/install.ts'
 import { type CommittedConfig, type EnsembleObservation, observeReconfig } from './observe/observe.ts'
 import { withJoinerContainers } from './observe/with-joiners.ts'
@@ -51,7 +55,7 @@ export interface PreparedReconfig {
   readonly change: Change
   readonly prechecks: readonly PreCheck[]
   readonly save: (file: string) => Promise<void>
-  /** What an addition still lacks, in order. */
+  /** What the operator has to do: before a refused change, or else after the change. */
   readonly next?: readonly string[]
 }
 
@@ -67,9 +71,54 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const seen = await observeForChange(options.live, context)
   const lacksReconfig = seen.access.committed === null || checkAuthorization(seen).code === 'refused.reconfig-disabled'
   const chartRefusal = lacksReconfig ? await findChartRefusal(seen.target, context.signal) : null
-  if (chartRefusal === null) return planReconfig(seen, options, context)
+  if (chartRefusal === null)
+    return (runsOnEngine(seen.target) ? planForContainers : planReconfig)(seen, options, context)
   const plan = emptyPlan(`reconfig ${options.request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
   return unsavableReconfig(refusedChange(plan, chartRefusal, seen.findings))
+}
+
+/** The refusals that the steps before a change of containers remove. */
+const UNPREPARED = ['refused.reconfig-disabled', 'refused.joiner-down', 'refused.other-command']
+
+/** Docker or Compose creates the members, so a refusal for a missing one comes with the steps that create it. */
+async function planForContainers(
+  seen: EnsembleObservation,
+  options: ReconfigOptions,
+  context: LiveContext,
+): Promise<PreparedReconfig> {
+  const { request, install } = options
+  const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
+  const prepared =
+    install === undefined
+      ? await planReconfig(seen, options, context)
+      : unsavableReconfig(refusedChange(plan, containerRefusal(false), seen.findings))
+  const { committed } = seen.access
+  if (committed === null || !UNPREPARED.includes(prepared.change.refused?.code ?? '')) return prepared
+
+  const wanted = wantedOf(seen, committed, options)
+  const { target } = await withJoinerContainers(seen, wanted, context.signal)
+  const isEnabled = checkAuthorization(seen).code !== 'refused.reconfig-disabled'
+  return withSteps(prepared, await stepsBefore(wanted, committed.membership, { target, isEnabled }, context.signal))
+}
+
+function wantedOf(
+  { target }: EnsembleObservation,
+  { membership }: CommittedConfig,
+  options: ReconfigOptions,
+): DesiredChange {
+  const wanted = resolveRequest(options.request, membership, target, options.accept)
+  return runsOnEngine(target) ? withMembersPorts(wanted, membership) : wanted
+}
+
+/** Adds the steps that follow a change of containers from one membership to another. */
+export async function withStepsAfter(
+  prepared: PreparedReconfig,
+  { target }: EnsembleObservation,
+  [from, to]: readonly [ParsedMembership, ParsedMembership | undefined],
+  signal: AbortSignal,
+): Promise<PreparedReconfig> {
+  if (to === undefined || prepared.change.refused !== null || !runsOnEngine(target)) return prepared
+  return withSteps(prepared, await stepsAfter(from, to, target, signal))
 }
 
 async function planReconfig(
@@ -97,7 +146,7 @@ async function planReconfig(
   }
   if (unknownId !== undefined) throw unknownAddressError(unknownId, await listMissingSteps())
 
-  const wanted = resolveRequest(request, committed.membership, seen.target, options.accept)
+  const wanted = wantedOf(seen, committed, options)
   const unfinished = await refuseIfUnfinished(seen)
   const joining = await joiningOf(seen, wanted, options, context.signal)
   const input = joining ?? { seen: await withJoinerContainers(seen, wanted, context.signal), wanted }
@@ -115,11 +164,12 @@ async function planReconfig(
   // With --install, an unfinished change comes first, because its joiner would be reported as an obstacle.
   const refused = joining === undefined ? (planned.refused ?? unfinished) : (unfinished ?? planned.refused)
   const work = withJoining(await workOf(input.seen, committed, planned, options, context.signal), joining)
-  return {
+  const prepared: PreparedReconfig = {
     change: changeOf(work, refused, planned.findings),
     prechecks: planned.prechecks,
     save: (file) => savePlan(file, { wanted, accept, stop, plan: planOf(work) }),
   }
+  return withStepsAfter(prepared, input.seen, [committed.membership, finalMembership], context.signal)
 }
 
 /** What the operator still has to do before `reconfig add` can succeed. Empty for other requests. */
@@ -157,7 +207,7 @@ export async function joiningOf(
  * that adds them must install them again. One that keeps running stays listed, because its stop and the undo need it.
  */
 export function withJoining<Work extends ReconfigWork>(work: Work, joining: Joining | undefined): Work {
-  if (joining === undefined) return work
+  if (joining === undefined) return { ...work, record: containerRecord(work) }
   const { draft, leaving, stops } = work
   const removed = leaving.filter((member) => stops.length > 0 || member.answer === null || isReplaced(member))
   const after = joining.after(removed.map(({ address }) => address.id!))

@@ -25,6 +25,7 @@ import {
   type ReconfigOptions,
   unsavableReconfig,
   withJoining,
+  withStepsAfter,
 } from './change.ts'
 import { planAndCheck } from './checked-plan.ts'
 import { entriesOf, sameMembership } from './observe/current-state.ts'
@@ -99,11 +100,13 @@ export async function planResume(
   const leaving = withSuccessors(await leavingOf(memberships, seen, context.signal), joining)
   const stops = stop ? await stopsOf(leaving, seen, context.signal) : []
 
+  const ends = [memberships[0]!, memberships.at(-1)] as const
   const resumed = { journal, done: appliedCount }
   const commonWork = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
   if (isComplete) {
     const draft = emptyPlan(KIND, origin, undo)
-    return unsavableReconfig(changeOf(withJoining({ ...commonWork, draft, requests: [] }, joining), null, findings))
+    const change = changeOf(withJoining({ ...commonWork, draft, requests: [] }, joining), null, findings)
+    return withStepsAfter(unsavableReconfig(change), seen, ends, context.signal)
   }
   const input = joining ?? { seen: await withJoinerContainers(seen, wanted, context.signal), wanted }
   const planned = await planAndCheck(
@@ -117,7 +120,8 @@ export async function planResume(
   const draft = { ...planned.plan.plan, kind: KIND, undo }
   const { requests } = planned.plan
   const work = withJoining({ ...commonWork, seen: input.seen, draft, requests, secrets: planned.secrets }, joining)
-  return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
+  const prepared = unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
+  return withStepsAfter(prepared, input.seen, ends, context.signal)
 }
 
 /** Servers that were already removed are not observed with the ensemble, so they are queried separately. */

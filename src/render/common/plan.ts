@@ -10,6 +10,7 @@ import { findingsText } from './findings.ts'
 import { hasCountedLoss, planLossText } from './plan-loss.ts'
 import { stepLines } from './plan-steps.ts'
 import { countsText, gapsIn, isGapNote, uncheckedFor } from './setup-gaps.ts'
+import { numberedSteps } from './steps.ts'
 import { printable, type Style } from './style.ts'
 
 /** These changes never discard transactions, so their plans omit "loses: nothing" without --verbose. */
@@ -43,12 +44,12 @@ function needsOwnLine(finding: Finding): boolean {
   return !repeatsPlanNote && !isSetupFinding(finding)
 }
 
-function refusalText({ code, why, counterexample }: Refusal, { color }: Style): string {
+function refusalText({ code, why, counterexample, next = [] }: Refusal, { color }: Style): string {
   // The counterexample of the quorum model is already in the reason, in words.
   const example =
     counterexample === null || 'phase' in counterexample ? '' : `  ${counterexampleText(counterexample)}\n`
   // The reason may end with a command, which must end its line so that it can be copied.
-  return `${color.red('refused')}: ${printable(why)}\n  (${code})\n${example}Nothing was changed.\n`
+  return `${color.red('refused')}: ${printable(why)}\n  (${code})\n${example}${numberedSteps(next)}Nothing was changed.\n`
 }
 
 /** Formats the title, steps, notes, loss and undo command. Returns an empty string if the plan has no steps. */

@@ -102,8 +102,8 @@ function metricRank({ name, host }: HealthMetric): number {
 }
 
 /** The output of a check that could not run, for example because of invalid flags or unreadable files. */
-export function nagiosUnknown(message: string): string {
-  return `ZOOKEEPER UNKNOWN: ${sanitize(message)}\n`
+export function nagiosFailure(status: 'critical' | 'unknown', message: string): string {
+  return `ZOOKEEPER ${status.toUpperCase()}: ${sanitize(message)}\n`
 }
 
 const messageWithMember = ({ member, message }: Finding): string =>

@@ -1,7 +1,6 @@
 /* Edits that only a new container or pod applies. The printed command is run, and the result is read from the servers. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { parse, stringify } from 'yaml'
 import { operatorShell } from '../../helpers/hosts/empty-hosts.ts'
 import {
   askContainer,
@@ -93,29 +92,6 @@ describeInFull('a project of the real Compose, with two files and an env file', 
     await remote(printedRoll(advice))
     for (const answer of await answers('srvr')) expect(answer).toContain('version: 3.9.5')
     expect(await type(`zkops get /kept ${TARGET}`)).toContain('yes')
-  })
-})
-
-describeInFull('reconfig enable under Compose', () => {
-  test('edits no container, and prints variables with which new containers have reconfig', OPTIONS, async () => {
-    await using network = await startNetwork()
-    const host = await startEngineHost(network, 'zk1', { releases: ['3.8.6'] })
-    const { type } = operatorShell(host)
-    const files = composeFile(3, '3.8.6')
-    await host.write('compose.yaml', files, 'admin')
-    await type('docker compose -p prod up -d; umask 077; echo long-secret >super.password')
-    await containersServe(host, CONTAINERS)
-    const enable = `zkops reconfig enable ${TARGET} --auth-user super --password-file super.password --execute`
-
-    const advice = await type(enable, 5)
-    const [, variable, value, extra] = /set (ZOO_\w+)=(\w+), add "([^"]+)" to ZOO_CFG_EXTRA/.exec(advice)!
-    const project = parse(files)
-    for (const { environment } of Object.values(project.services)) {
-      Object.assign(environment, { [variable]: value, ZOO_CFG_EXTRA: `${environment.ZOO_CFG_EXTRA} ${extra}` })
-    }
-    await host.write('compose.yaml', stringify(project), 'admin')
-    await type(printedRoll(advice))
-    expect(JSON.parse(await type(`${enable} --json`)).outcome).toBe('nothing')
   })
 })
 

@@ -27,11 +27,13 @@ interface Options {
   /** The first one runs. */
   readonly releases: readonly string[]
   readonly hasBystander?: boolean
+  /** The file has three services and ZooKeeper's defaults for reconfig and ACLs. */
+  readonly isPlain?: boolean
 }
 
 const IDS = [1, 2, 3]
-const EXTRA =
-  '4lw.commands.whitelist=* admin.enableServer=false reconfigEnabled=true standaloneEnabled=false skipACL=yes'
+const PLAIN_EXTRA = '4lw.commands.whitelist=* admin.enableServer=false'
+const EXTRA = `${PLAIN_EXTRA} reconfigEnabled=true standaloneEnabled=false skipACL=yes`
 const entry = (id: number, host = `zk${id}`): string => `server.${id}=${host}:2888:3888;2181`
 
 function service(id: number, image: string, fields: object) {
@@ -58,7 +60,7 @@ function fileOf(services: Record<string, object>): string {
 const compose = (host: Host, project: string, args: string) =>
   host.must(`cd ${project} && docker compose ${args}`, { user: 'admin' })
 
-async function startBystander(host: Host, image: string): Promise<Project['bystander']> {
+export async function startBystander(host: Host, image: string): Promise<Project['bystander']> {
   const containers = IDS.map((id) => `other-zk${id}-1`)
   await host.write(
     'other/compose.yaml',
@@ -88,15 +90,22 @@ function projectOf(parts: Omit<Project, 'ask' | 'serving' | 'entryOf'>): Project
 }
 
 /** The project shop has the services zk1 to zk3 on one engine. Each publishes its port at the address of that name. */
-export async function deployOnOneEngine(network: Network, { releases, hasBystander }: Options): Promise<Project> {
+export async function deployOnOneEngine(
+  network: Network,
+  { releases, hasBystander, isPlain }: Options,
+): Promise<Project> {
   const host = await startEngineHost(network, 'zk9', { releases })
   const image = `zookeeper:${releases[0]}`
-  const ids = [...IDS, 4]
+  const ids = isPlain ? IDS : [...IDS, 4]
   // The names of the services must not resolve on the host, as on a real one.
   await host.must(`${ids.map((id) => `ip address add 192.0.2.${id}/24 dev eth0`).join(' && ')} &&
-    grep -v ' zk[1-4]$' /etc/hosts >/run/hosts && cat /run/hosts >/etc/hosts`)
+    grep -v ' zk[1-5]$' /etc/hosts >/run/hosts && cat /run/hosts >/etc/hosts`)
   const services = ids.map((id) => [`zk${id}`, service(id, image, { ports: [`192.0.2.${id}:2181:2181`] })])
-  await host.write('shop/compose.yaml', fileOf(Object.fromEntries(services)), 'admin')
+  await host.write(
+    'shop/compose.yaml',
+    fileOf(Object.fromEntries(services)).replaceAll(EXTRA, isPlain ? PLAIN_EXTRA : EXTRA),
+    'admin',
+  )
   await compose(host, 'shop', 'up -d zk1 zk2 zk3')
   const project = projectOf({
     operator: host,

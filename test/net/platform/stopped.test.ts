@@ -16,6 +16,8 @@ import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const entered = (exec: string): Container =>
   containerOf({ id: 1, host: 'zk1', zone: null, dataDir: null, dataLogDir: null, config: null, exec })!
+/** An engine that has every image. */
+const run = async () => ({ text: '' })
 const SCRIPT = `echo 'exec' ssh "$&"`
 
 test.each([
@@ -41,8 +43,17 @@ test.each([
   ['docker exec zk', '--user=1001'],
   ['docker exec -iu root zk sh -c', '--user=root'],
   ['docker exec --user=5:5 zk', '--user=5:5'],
-])('the temporary container of "%s" has %s', (exec, flag) => {
-  expect(runArguments({ container: entered(exec), inspected: { Config: { User: '1001' } } })).toContain(flag)
+])('the temporary container of "%s" has %s', async (exec, flag) => {
+  expect(await runArguments({ container: entered(exec), inspected: { Config: { User: '1001' } }, run })).toContain(flag)
+})
+
+test.each([
+  [undefined, 'sha256:a'],
+  ['Error: No such image: sha256:a', 'zk:1'],
+])('if the inspection of the image fails with %s, a temporary container has %s', async (problem, image) => {
+  const inspected = { Image: 'sha256:a', Config: { Image: 'zk:1' } }
+  const mockRun = async () => ({ text: '', problem })
+  expect((await runArguments({ container: entered('docker exec zk'), inspected, run: mockRun })).at(-1)).toBe(image)
 })
 
 test.each([
@@ -53,8 +64,8 @@ test.each([
   ],
   [{ Config: { Annotations: { 'io.podman.annotations.userns': 'keep-id:uid=5' } } }, ['--userns=keep-id:uid=5']],
   [{ HostConfig: { UsernsMode: 'private' } }, []],
-])('the temporary container of %j has %j', (inspected, expected) => {
-  const flags = runArguments({ container: entered('podman exec zk'), inspected })
+])('the temporary container of %j has %j', async (inspected, expected) => {
+  const flags = await runArguments({ container: entered('podman exec zk'), inspected, run })
   expect(flags.filter((flag) => /^--(security-opt|userns)/.test(flag))).toEqual(expected)
 })
 
@@ -66,7 +77,7 @@ test.each([
   const docker = join(scratchDirectory(), 'docker')
   writeFileSync(docker, `#!/bin/sh\n${engine}\n`, { mode: 0o755 })
   const executor = { id: 1, host: 'zk1', exec: `${docker} exec zk` }
-  const found = { container: entered(executor.exec), inspected: { State: { Status: 'running' } } }
+  const found = { container: entered(executor.exec), inspected: { State: { Status: 'running' } }, run }
   const refused = await temporaryRefusal(found, executor, [dirname(docker)], new AbortController().signal)
   expect(refused?.message).toEqual(why && expect.stringContaining(why))
 })

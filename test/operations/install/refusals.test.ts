@@ -41,8 +41,8 @@ function site(id, survey = {}, files = {}) {
 }
 
 test.each([
-  ['docker exec -i zk-{id} sh -c', 'zkops help templates'],
-  ['docker compose exec -T zk{id} sh -c', 'zkops help templates'],
+  ['docker exec -i zk-{id} sh -c', 'zkops help compose'],
+  ['docker compose exec -T zk{id} sh -c', 'zkops help compose'],
   ['kubectl exec -i {pod} -- sh -c', 'zkops help kubernetes'],
   [null, 'no access to the host of server 2'],
 ])('no server is created through %s', (exec, text) => {

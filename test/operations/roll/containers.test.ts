@@ -63,6 +63,11 @@ describe('the comparison of a service with its container', () => {
     const service = name === undefined ? {} : { image: name }
     expect(compareService(service, container, image, next).hasNewImage).toBe(expected)
   })
+
+  test('cannot tell whether a tag has moved if the engine has dropped the old image', () => {
+    expect(compareService({ image: 'zk:1' }, container, undefined, { Id: 'b' }).hasNewImage).toBeUndefined()
+    expect(compareService({ image: 'zk:2' }, container, undefined, { Id: 'b' }).hasNewImage).toBe(true)
+  })
 })
 
 describe('the volumes of a new container', () => {

@@ -77,6 +77,7 @@ const MEMBER = record({
       state: oneOf('down', 'held', 'missing', 'running', 'unknown'),
       isCrashLoop: optional(flag),
       isNodeSilent: optional(flag),
+      isMissing: optional(flag),
       reason: text,
       remedy: text,
     }),

@@ -148,13 +148,15 @@ function staysDown({ consequenceOf }: Draft, member: MemberFacts, evidence: Evid
   const isFailingPod = isPod(id, evidence) && platform?.state !== 'running' && platform?.state !== 'held'
   // OOMKilled is the platform's own term.
   const wouldRecur = isFailingPod || platform?.reason.includes('OOMKilled') === true
-  if (condition === 'suspended' || isUnstartedPod(member, evidence)) return true
+  if (condition === 'suspended' || cannotBeStarted(member, evidence)) return true
   return wouldRecur && !consequenceOf
 }
 
-/** A pod without a log does not exist, or has not been scheduled. No repair can start it. */
-export const isUnstartedPod = ({ id, platform, container }: MemberFacts, evidence: Evidence): boolean =>
-  platform?.state === 'down' && container === undefined && isPod(id, evidence)
+/** No repair can start a container that does not exist, or a pod without a log, which may not have been scheduled. */
+export function cannotBeStarted({ id, platform, container }: MemberFacts, evidence: Evidence): boolean {
+  if (!isPod(id, evidence)) return platform?.isMissing === true
+  return platform?.state === 'down' && container === undefined
+}
 
 /** A log shows a failed start until the next one, but the host shows whether these obstacles are still there. */
 function isGone({ code, source, variant }: Draft, { condition, listsNoPeer, hasData, access }: MemberFacts): boolean {

@@ -7,7 +7,7 @@ import { isExit, isSymptom } from '../finding-roles.ts'
 import { isDataFault } from '../problem.ts'
 import type { MemberCondition } from '../result.ts'
 import { type Evidence, hasHostAccess, isError, type MemberFacts } from './evidence.ts'
-import { damageOf, isDamage, isObstacle, isUnstartedPod, obstaclesOf, purgeSteps } from './obstacles.ts'
+import { cannotBeStarted, damageOf, isDamage, isObstacle, obstaclesOf, purgeSteps } from './obstacles.ts'
 import {
   ensembleStep,
   memberStep,
@@ -88,7 +88,7 @@ function startOrder(a: MemberFacts, b: MemberFacts): number {
 
 export function repairOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   const { faults, condition } = member
-  if (isUnstartedPod(member, evidence)) return []
+  if (cannotBeStarted(member, evidence)) return []
   const damage = damageOf(member)
   const refusal = faults.find(({ code }) => code === 'diagnose.leader-epoch-behind')
   // A member that runs has loaded its files, so no repair of them would make it accept the leader.

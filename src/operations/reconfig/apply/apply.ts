@@ -62,6 +62,8 @@ export interface ReconfigWork<Base extends PlanBase = PlanBase> extends Omit<Com
   /** Undefined if no request is left. */
   readonly secrets?: SecretJudgement
   readonly joining?: Omit<Joining, 'after'> & { readonly after: readonly Phase[] }
+  /** Without --install, the phases that record containers in the inventory. */
+  readonly record?: readonly Phase[]
   /** The journal being resumed, and the number of completed requests. */
   readonly resumed: { readonly journal: Journal; readonly done: number } | null
   readonly signal: AbortSignal
@@ -120,6 +122,7 @@ async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], ru
     addresses: addressesAfter(committed, seen, joined),
     signal,
     removed: work.leaving,
+    forgetsRemoved: Boolean(work.record?.length),
     stopping: work.stops.length > 0,
     updatesInventory: work.joining !== undefined,
     down: new Set(seen.overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)),

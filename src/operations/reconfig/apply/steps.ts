@@ -22,7 +22,15 @@ export type MembershipStep = UnnumberedStep & { readonly n: number }
 
 export type StepOf<Kind extends MembershipStep['kind']> = MembershipStep & { readonly kind: Kind }
 
-export function stepsOf({ requests, stops, secrets, joining, resumed, seen }: ReconfigWork): readonly MembershipStep[] {
+export function stepsOf({
+  requests,
+  stops,
+  secrets,
+  joining,
+  record,
+  resumed,
+  seen,
+}: ReconfigWork): readonly MembershipStep[] {
   const phaseSteps = (kind: 'install' | 'record', phases: readonly Phase[] = []): readonly UnnumberedStep[] =>
     phases.map((phase) => ({ kind, phase, shown: planStepOf(phase) }))
   const hasOnlyChecksLeft = resumed !== null && requests.length === 0
@@ -32,7 +40,7 @@ export function stepsOf({ requests, stops, secrets, joining, resumed, seen }: Re
     ...requests.map((request) => ({ kind: 'request' as const, request, shown: requestStep(seen.name, request) })),
     ...(hasOnlyChecksLeft ? [{ kind: 'verify' as const, shown: VERIFY_STEP }] : []),
     ...stops.map((stop) => ({ kind: 'stop' as const, ...stop, shown: stopStep(stop) })),
-    ...phaseSteps('record', joining?.after),
+    ...phaseSteps('record', joining?.after ?? record),
   ]
   if (resumed === null) return steps.map((step, i) => ({ ...step, n: i + 1 }))
   return withRecordedNumbers(steps, resumed.journal, resumed.done)

@@ -17,6 +17,7 @@ import { reconfigFinding } from '../findings.ts'
 import { linesOf } from '../observe/current-state.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
 import { type Restart, undoOf } from './edits.ts'
+import type { NewSuperuser } from './superuser.ts'
 import type { MemberSurvey } from './survey.ts'
 import { verifyEnabled } from './verify.ts'
 
@@ -26,8 +27,8 @@ type EnableData = KindData[typeof KIND]
 
 interface KindOptions {
   readonly sessions: Sessions
-  /** The superuser's password is a new one, which a refused roll does not store. */
-  readonly isPasswordNew: boolean
+  /** The superuser that is set up. A refused roll does not store a new password. */
+  readonly superuser: NewSuperuser | undefined
   readonly show: (diffs: readonly ConfigDiff[]) => void
 }
 
@@ -37,7 +38,7 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const buildConfig = ({ id }: RollMember, before: Uint8Array): Uint8Array | undefined =>
     edits.has(id) ? rewriteProperties(parseProperties(before), edits.get(id)!) : undefined
   // The edits may touch server.N entries. A member restarts even without edits, because its file may not be in effect.
-  const configOptions = { membership: true, force: () => true, showsDigest: !options.isPasswordNew }
+  const configOptions = { membership: true, force: () => true, showsDigest: options.superuser?.exists !== false }
   const buildRoll = configKind({ config: buildConfig }, options.show, configOptions)
   const configRoll = await buildRoll(env)
   const standalone = restarts.find(({ member }) => member.state === 'standalone')
@@ -57,12 +58,20 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   }
 }
 
-/** A digest is of use to the operator only if the password is known. */
-function withLoginAdvice(refused: Refusal | null, { isPasswordNew }: KindOptions): Refusal | null {
-  if (refused?.code !== 'refused.regenerated' || !isPasswordNew) return refused
-  const advice =
-    'For the value of SECRET, write a new password to FILE, and add --auth-user super --password-file FILE to this command'
-  return { ...refused, why: `${refused.why}\n${advice}` }
+/** A digest is of use to the operator only if the password is known, so a new password has to be stored first. */
+function withLoginAdvice(refused: Refusal | null, { superuser }: KindOptions): Refusal | null {
+  if (refused?.code !== 'refused.regenerated') return refused
+  const login =
+    superuser === undefined ? '' : ` --auth-user ${superuser.user} --password-file ${quoted(superuser.file)}`
+  if (superuser?.exists === false) {
+    const next = [
+      `Create the password of a superuser: (umask 077; head -c 24 /dev/urandom | base64 >${quoted(superuser.file)})`,
+      `Print the settings with its digest: zkops reconfig enable${login}`,
+    ]
+    return { ...refused, next }
+  }
+  const check = `Check the result, and record the login in any zkops.yaml: zkops reconfig enable${login}`
+  return refused.next === undefined ? refused : { ...refused, next: [...refused.next, check] }
 }
 
 /** The new files already contain the digest, so a resume needs the password only for the final check. */

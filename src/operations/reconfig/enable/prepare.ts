@@ -27,7 +27,7 @@ import { type EnablePlan, planEdits } from './edits.ts'
 import { enableKind, KIND, restartWarnings } from './kind.ts'
 import { loginOf, sessionsAs, superuserToCreate, withConfirmation } from './login.ts'
 import { type ManualStep, manualSteps } from './manual-steps.ts'
-import { type NewSuperuser, withRecordedLogin } from './superuser.ts'
+import { loginRecording, type NewSuperuser, withRecordedLogin } from './superuser.ts'
 import { surveyMembers } from './survey.ts'
 
 export interface EnableOptions extends RollOptions {
@@ -78,6 +78,8 @@ interface Enabling {
 interface SurveyedPlan extends EnablePlan {
   /** The superuser that the restarts set up, if any. */
   readonly superuser: NewSuperuser | undefined
+  /** Every member lets the login of the target change the membership. */
+  readonly isAuthorized: boolean
   /** What the survey could not check. */
   readonly findings: readonly Finding[]
 }
@@ -97,11 +99,19 @@ async function surveyAndPlan(
   }
 
   const superuser = env !== null && canRestart(env, options) ? superuserToCreate(survey, target) : undefined
+  const isAuthorized = survey.members.every(({ writable }) => writable === true)
   const login = superuser ?? loginOf(target, sessions)
-  return { ...planEdits(survey, { ...options, login, listed: target.servers }), superuser, findings }
+  return { ...planEdits(survey, { ...options, login, listed: target.servers }), superuser, findings, isAuthorized }
 }
 
-function manualResult({ restarts, refused, findings }: SurveyedPlan, { found, view }: Enabling): PreparedEnable {
+function manualResult(
+  { restarts, refused, findings, isAuthorized }: SurveyedPlan,
+  { found, view }: Enabling,
+): PreparedEnable {
+  // The operator may have made the edits, as for containers.
+  const recording = restarts.length === 0 && refused === null && isAuthorized ? loginRecording(found.target) : undefined
+  if (recording !== undefined)
+    return { change: { ...recording, findings: [...found.findings, ...findings] }, files: [], manual: [] }
   if (restarts.length === 0) return unchanged(found, refused, findings)
   return {
     ...unchanged(found, NO_EXECUTOR, restartWarnings(restarts, view)),
@@ -133,7 +143,7 @@ async function prepareRestarts(enabling: Enabling, context: TaskContext): Promis
     }
     return enableKind(plan.restarts, env, {
       sessions: verifyingSessions,
-      isPasswordNew: superuser?.exists === false,
+      superuser,
       show,
     })
   })

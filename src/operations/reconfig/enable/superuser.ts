@@ -100,17 +100,29 @@ export function withRecordedLogin(roll: Change, target: Target, superuser: NewSu
 }
 
 /**
- * Records the login that the user has passed, if the inventory can be updated. A login without a permanent password
- * file is not recorded, because every later command would ask for the password.
+ * The edit that records the login that the user has passed, if the inventory can be updated. A login without a permanent
+ * password file is not recorded, because every later command would ask for the password.
  */
-function withGivenLogin(roll: Change, target: Target): Change {
+function givenLoginDrafts(target: Target): readonly Draft[] {
   const { auth } = target
-  if (auth?.scheme !== 'digest' || auth.password.kind !== 'file') return roll
+  if (auth?.scheme !== 'digest' || auth.password.kind !== 'file') return []
   const { file } = auth.password
   const isPermanentFile = statOf(file)?.isFile() === true && !/^\/(dev|proc)\//.test(file)
-  if (!isPermanentFile) return roll
+  if (!isPermanentFile) return []
 
   const drafts = attemptUnless(ZkopsError, () => inventoryDrafts(target, auth.user, file)) ?? []
-  if (drafts.length === 0 || planFileWrites(drafts).refused !== null) return roll
-  return withFiles(roll, drafts, drafts.map(inventoryNote))
+  return planFileWrites(drafts).refused === null ? drafts : []
+}
+
+function withGivenLogin(roll: Change, target: Target): Change {
+  const drafts = givenLoginDrafts(target)
+  return drafts.length === 0 ? roll : withFiles(roll, drafts, drafts.map(inventoryNote))
+}
+
+/** The change that only records the login. Undefined if there is nothing to record. */
+export function loginRecording(target: Target): Change | undefined {
+  const drafts = givenLoginDrafts(target)
+  if (drafts.length === 0) return undefined
+  const write = planFileWrites(drafts)
+  return { ...write, plan: withNotes(write.plan, ['reconfig is enabled, so this only records the login as auth']) }
 }

@@ -18,7 +18,8 @@ export type Accepted = ReadonlySet<Acceptable>
 /** A session id has one byte for the id of its server. */
 export const MAX_SERVER_ID = 255
 
-const LOOKING_ADVICE = 'check its log for a wrong server list, a blocked port, or a failed quorum TLS or SASL login'
+const LOOKING_ADVICE =
+  'if it has only just started, retry. Otherwise check that it has reconfigEnabled=true and standaloneEnabled=false, and check its log for a wrong server list, a blocked port, or a failed quorum TLS or SASL login'
 
 /** Checks the request itself, independently of the path. */
 export function refusedRequest(

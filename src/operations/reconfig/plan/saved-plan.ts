@@ -13,9 +13,12 @@ import {
   type ReconfigOptions,
   refuseIfUnfinished,
   unsavableReconfig,
+  withJoining,
+  withStepsAfter,
   workOf,
 } from '../change.ts'
 import { planAndCheck } from '../checked-plan.ts'
+import { withJoinerContainers } from '../observe/with-joiners.ts'
 import type { ReconfigBase } from './plan.ts'
 import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 
@@ -50,9 +53,10 @@ export async function prepareSaved(
   context: LiveContext,
 ): Promise<PreparedReconfig> {
   const { wanted, accept, stop, plan: reviewedPlan } = saved
-  const seen = await observeForChange(options.live, context)
-  const { committed } = seen.access
-  if (committed === null) return noDynamicConfigRefusal(reviewedPlan.kind, seen)
+  const observed = await observeForChange(options.live, context)
+  const { committed } = observed.access
+  if (committed === null) return noDynamicConfigRefusal(reviewedPlan.kind, observed)
+  const seen = await withJoinerContainers(observed, wanted, context.signal)
   const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal)
   const { plan } = planned.plan
   const differences = describeDifferences(reviewedPlan.base, plan.base)
@@ -62,7 +66,9 @@ export async function prepareSaved(
       ? refusal('base-changed', why)
       : (withSavedPlanHint(planned.refused) ?? (await refuseIfUnfinished(seen)))
   const work = await workOf(seen, committed, planned, { accept, stop }, context.signal)
-  return unsavableReconfig(changeOf(work, refused, planned.findings), planned.prechecks)
+  const change = changeOf(withJoining(work, undefined), refused, planned.findings)
+  const ends = [committed.membership, work.requests.at(-1)?.to] as const
+  return withStepsAfter(unsavableReconfig(change, planned.prechecks), seen, ends, context.signal)
 }
 
 /** Adds to a refusal that --accept cannot be passed now, because the accepted risks are part of the reviewed plan. */

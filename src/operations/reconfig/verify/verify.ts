@@ -32,6 +32,8 @@ export interface VerifyContext {
   readonly stopping?: boolean
   /** The plan deletes those that no longer run from the inventory. */
   readonly updatesInventory?: boolean
+  /** The plan deletes all of them from it. */
+  readonly forgetsRemoved?: boolean
   /** The members that were already known to be down. */
   readonly down: ReadonlySet<number>
   readonly signal: AbortSignal
@@ -119,13 +121,14 @@ function inventoryReminder({
   removed,
   stopping,
   updatesInventory,
+  forgetsRemoved,
 }: VerifyContext): string {
   const keepsRunning = ({ answer }: ObservedMember): boolean => !stopping && answer !== null
   const retainedMembers = updatesInventory ? removed.filter(keepsRunning) : removed
   const ids = retainedMembers.flatMap(
     (member) => savedServers({ servers }).find(({ id }) => id === idOf(member))?.id ?? [],
   )
-  if (source.kind !== 'inventory' || ids.length === 0) return ''
+  if (source.kind !== 'inventory' || ids.length === 0 || forgetsRemoved) return ''
   return nextStepText(`once retired, delete ${serverNames(ids)} from ${source.file}`)
 }
 

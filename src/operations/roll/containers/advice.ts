@@ -1,9 +1,11 @@
 /* Says how an edit of the image or the environment of the members' containers takes effect. */
 
+import { actionMember } from '../../../change/restart/view.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { riskFlags } from '../env.ts'
 import type { RollEnv } from '../work.ts'
 import { type ContainerDefinition, type Definition, definitionsOf, hasDataOnVolumes, isPod } from './definition.ts'
+import { type EnvironmentEdit, environmentSteps, type MemberService, servicesOf } from './services.ts'
 
 export interface AdvisedRoll {
   /** The command, with the flags that select its members. */
@@ -57,6 +59,21 @@ function commandHint({ owner, composeFiles }: ContainerDefinition): string {
     return `the "compose up --detach --no-deps" for the service of server {id}, which zkops cannot derive from ${composeFiles.join(' and ')} here`
   }
   return 'a script that stops the container of server {id}, and runs a new one with the same name and volumes (--volumes-from)'
+}
+
+/** The steps that edit the Compose files of a roll's members and apply that. Undefined unless each has such an edit. */
+export async function composeSteps(
+  env: RollEnv,
+  editOf: (service: MemberService) => EnvironmentEdit | undefined,
+): Promise<readonly string[] | undefined> {
+  const executors = env.members.map((member) => {
+    const { exec, values } = env.actions.executor(actionMember(member), 'restart')
+    return { ...values, exec }
+  })
+  const services = await servicesOf(executors, env.signal)
+  if (services.length < executors.length || services.some((service) => editOf(service) === undefined)) return undefined
+  const edits = environmentSteps(services, (service) => editOf(service)!)
+  return edits.length === 0 ? undefined : [...edits, await adviceToApply('zkops roll restart', env)]
 }
 
 /** Like `applyAdvice`, for the members of a roll. `command` is such as "zkops roll restart". Throws `interrupted`. */

@@ -13,8 +13,8 @@ import {
 import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { readMyId } from '../../../hosts/member-host.ts'
 import type { Refusal } from '../../../support/change.ts'
-import { adviceToApply } from '../containers/advice.ts'
-import { settingsAdvice } from '../containers/variables.ts'
+import { adviceToApply, composeSteps } from '../containers/advice.ts'
+import { officialEdit, settingsAdvice } from '../containers/variables.ts'
 import { rollFinding } from '../findings.ts'
 import { hostOf, unwritableRefusal } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
@@ -32,7 +32,7 @@ export async function checkReplaceable(
   rollEnv: RollEnv,
   options: ReplaceOptions = {},
 ): Promise<Judgement> {
-  const refusals = await Promise.all(drafts.map((draft) => replaceRefusal(draft, rollEnv, options)))
+  const refusals = await Promise.all(drafts.map((draft) => replaceRefusal(draft, drafts, rollEnv, options)))
   const refused = refusals.find((found) => found !== null) ?? null
   if (!options.isPreview || refused?.code !== 'refused.regenerated') return { refused, findings: [] }
   const message = `--execute will be refused: ${refused.why}`
@@ -45,9 +45,10 @@ const RECREATES_CONTAINER = /\b(kubectl|oc)\s|\b(docker|podman)\b.*\s(rm|down|--
 /** Refuses an edit that a start, a new container or configuration management would discard. */
 async function regeneratedRefusal(
   draft: MemberDraft,
+  drafts: readonly MemberDraft[],
   facts: string,
   rollEnv: RollEnv,
-  { showsDigest = false }: ReplaceOptions,
+  { showsDigest = false, isPreview }: ReplaceOptions,
 ): Promise<Refusal | null> {
   if (rollEnv.accept.includes('regenerated')) return null
   const member = memberOf(draft, rollEnv)
@@ -64,6 +65,15 @@ async function regeneratedRefusal(
 
   // A file that is mounted or deployed is read again by the same container.
   const needsNewContainer = whyRegenerated !== regeneratedFrom(facts, false)
+  // Only the first refusal is shown, so its steps cover all members.
+  if (needsNewContainer && factOf(facts, 'image') === 'official' && draft === drafts[0] && !isPreview) {
+    const next = await composeSteps(rollEnv, (service) => {
+      const own = drafts.find(({ id }) => id === service.id)
+      return own === undefined ? {} : officialEdit(own, service, showsDigest)
+    })
+    const problem = `a new container of ${member.name} would lose an edit of ${draft.file}, so make the change in the Compose file`
+    if (next !== undefined) return { ...refusal('regenerated', problem, draft), next }
+  }
   const dependsOnPlatform = needsNewContainer || followsEnvironment(facts) || /\b(kubectl|oc)\s/.test(exec ?? '')
   const advice = await adviceToApply('zkops roll restart', rollEnv, dependsOnPlatform ? undefined : [])
   const remedy = edits === '' ? why : `${why}: ${edits}`
@@ -71,11 +81,16 @@ async function regeneratedRefusal(
 }
 
 /** Refuses a file that is regenerated, that cannot be transferred or written, or that belongs to another server. */
-async function replaceRefusal(draft: MemberDraft, rollEnv: RollEnv, options: ReplaceOptions): Promise<Refusal | null> {
+async function replaceRefusal(
+  draft: MemberDraft,
+  drafts: readonly MemberDraft[],
+  rollEnv: RollEnv,
+  options: ReplaceOptions,
+): Promise<Refusal | null> {
   const member = memberOf(draft, rollEnv)
   const host = hostOf(member, rollEnv)
   const [{ stdout }, stdinFault] = await Promise.all([host.run(factsScript(draft.file)), host.probeInput()])
-  const regenerated = await regeneratedRefusal(draft, stdout.toString(), rollEnv, options)
+  const regenerated = await regeneratedRefusal(draft, drafts, stdout.toString(), rollEnv, options)
   if (regenerated !== null) return regenerated
 
   const subject = `${draft.file} of ${member.name}`

@@ -11,7 +11,8 @@ import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { isObstacle } from '../../../hosts/launcher/launcher.ts'
 import { DeniedRead } from '../../../hosts/launcher/read-text.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
-import { adviceToApply } from '../containers/advice.ts'
+import { adviceToApply, composeSteps } from '../containers/advice.ts'
+import { flagEdit } from '../containers/variables.ts'
 import { rollFinding } from '../findings.ts'
 import { accessAdvice } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
@@ -35,7 +36,7 @@ export async function planFlagChange(
   )
   return {
     planned: changes.flatMap((change) => change.planned),
-    refused: await firstRefusal(changes, env),
+    refused: await firstRefusal(changes, requestFor, env),
     findings: [...findingsByMessage.values()].map((group) => group[0]!),
   }
 }
@@ -45,9 +46,19 @@ interface MemberChange extends FlagChange {
   readonly needsEdit?: boolean
 }
 
-async function firstRefusal(changes: readonly MemberChange[], env: RollEnv): Promise<Refusal | null> {
+async function firstRefusal(
+  changes: readonly MemberChange[],
+  requestFor: (id: number) => FlagRequest | undefined,
+  env: RollEnv,
+): Promise<Refusal | null> {
   const { refused = null, needsEdit } = changes.find((change) => change.refused !== null) ?? {}
   if (refused === null || !needsEdit) return refused
+  const next = await composeSteps(env, (service) => {
+    const request = requestFor(service.id)
+    const isOfficial = service.environment.has('ZOO_MY_ID')
+    return isOfficial && request?.kind === 'flags' ? flagEdit(request.wanted, service) : undefined
+  })
+  if (next !== undefined) return { ...refused, next }
   return { ...refused, why: `${refused.why}. ${await adviceToApply('zkops roll restart', env)}` }
 }
 

@@ -1,8 +1,8 @@
 /* The deployment steps for Compose. */
 
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
-import { COMPOSE_FILE, type Service, servicesIn } from '../extras/compose-file.ts'
+import { COMPOSE_FILE, portVariable, type Service, servicesIn } from '../extras/compose-file.ts'
 import { confFileNames } from '../files.ts'
 import { canJoin } from '../membership/judge-change.ts'
 import { type ServerList, serverLists } from '../membership/lists.ts'
@@ -54,7 +54,7 @@ export class ComposeDeployment implements Deployment {
   install(): string[] {
     return [
       `Allow the first start, for a new ensemble only: ${this.#firstStartCommand([...this.#newServices.keys()])}`,
-      `Start the ensemble: ${this.#compose} up --detach --wait --no-recreate`,
+      `Start the ensemble${this.#portNote([...this.#newServices.keys()])}: ${this.#compose} up --detach --wait --no-recreate`,
       this.#checkStep(),
     ]
   }
@@ -99,12 +99,7 @@ export class ComposeDeployment implements Deployment {
   }
 
   reconfigure(change: ListChange, commands: readonly string[]): string[] {
-    const steps = [
-      ...this.#startSteps(change.joining),
-      ...commands,
-      ...this.#removeSteps(change.leaving),
-      ...this.#retireSteps(change),
-    ]
+    const steps = [...this.#startSteps(change.joining), ...commands, ...this.#removeSteps(change.leaving)]
     // The reconfig commands need containers that already have reconfig enabled and the names in zkops.yaml.
     const canReconfigureFirst = change.from.reconfig && !this.#isRenamed(change)
     return canReconfigureFirst ? [...steps, ...this.update(change)] : [...this.#recreateSteps(change.staying), ...steps]
@@ -134,7 +129,16 @@ export class ComposeDeployment implements Deployment {
   }
 
   #startSteps(ids: readonly number[], { wait = true } = {}): string[] {
-    return this.#services(ids).map((name) => `Start ${name}: ${this.#upCommand(wait)} ${name}`)
+    return ids.flatMap((id) =>
+      this.#services([id]).map((name) => `Start ${name}${this.#portNote([id])}: ${this.#upCommand(wait)} ${name}`),
+    )
+  }
+
+  #portNote(ids: readonly number[]): string {
+    const ports = ids.flatMap((id) => this.#newServices.get(id)?.publishedPort ?? [])
+    if (ports.length === 0) return ''
+    const file = join(this.#inputs.output.directory, dirname(COMPOSE_FILE), '.env')
+    return ` (if another stack publishes ${ports.join(', ')}, first set ${ids.map(portVariable).join(', ')} in ${file})`
   }
 
   #recreateSteps(ids: readonly number[]): string[] {

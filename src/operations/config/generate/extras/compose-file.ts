@@ -5,6 +5,10 @@ import type { ReadFile } from '../output.ts'
 
 export const COMPOSE_FILE = 'compose/compose.yaml'
 
+/** Overrides the published port of a member, so that two stacks can share a host. */
+export const portVariable = (id: number | string): string => `ZK_PORT_${id}`
+const PORT_REFERENCE = /\$\{ZK_PORT_\d+:-(\d+)\}/
+
 export interface Service {
   readonly project: string
   readonly name: string
@@ -59,7 +63,7 @@ function parseService(project: string, name: string, id: string, yaml: ServiceYa
   const namePattern = patternOf(name)
   const containerPattern = hasContainerName ? patternOf(container) : defaultContainer(namePattern)
 
-  const definition = JSON.stringify(yaml)
+  const definition = JSON.stringify(yaml).replace(PORT_REFERENCE, '$1')
   const port = PUBLISHED_PORT.exec(definition)?.[1]
   const publishedPort = port === undefined ? undefined : Number(port)
   return { name, namePattern, container, containerPattern, project, definition, publishedPort }

@@ -6,7 +6,7 @@ import { openFiles } from '../../../../config/profiles/sizing.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import type { ReadFile } from '../output.ts'
 import { rendered, templateFile } from '../templates.ts'
-import { COMPOSE_FILE, servicesIn } from './compose-file.ts'
+import { COMPOSE_FILE, portVariable, servicesIn } from './compose-file.ts'
 import { imageOf, memoryMib, probeScript, startScript, startSeconds, volumesIn } from './container.ts'
 import { block, type ExtraInputs, file, type GeneratedMember, type MakeExtra, rejectExtra } from './extra.ts'
 
@@ -57,7 +57,7 @@ export function persistentInitializeFindings(after: ReadFile): Finding[] {
   const template = templateFile('compose/service.yaml')!
   const message = `${template} passes INITIALIZE to the containers, where it outlasts the first start`
   const remedy =
-    'Remove INITIALIZE from that template, and allow a first start with "docker compose run": zkops help templates.'
+    'Remove INITIALIZE from that template, and allow a first start with "docker compose run": zkops help compose.'
   return [finding('generate.first-start', 'warning', message, { evidence: { manifest: template }, remedy })]
 }
 
@@ -73,7 +73,7 @@ function renderService(server: GeneratedMember, publishedPort: number, inputs: E
     dataDir,
     logDir: logDir ?? dataDir,
     mounts: block(volumesIn(server.paths).map(({ volume, path }) => `      - ${volume}-${id}:${path}`)),
-    publishedPort,
+    publishedPort: `\${${portVariable(id)}:-${publishedPort}}`,
     clientPort: server.member.line.client!.port,
     openFiles: openFiles(inputs.profile, inputs.facts),
     memoryMib: memoryMib(server, inputs),

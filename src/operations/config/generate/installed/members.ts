@@ -38,7 +38,7 @@ export const namesOf = (members: readonly Pick<UnreadMember, 'server'>[]): strin
   members.map(({ server }) => `server ${server.id} (${server.host})`).join(', ')
 
 /** The name becomes a field of a cron line and of a unit. */
-const USER_NAME = /^\w[\w.@-]*$/
+export const USER_NAME = /^\w[\w.@-]*$/
 
 /** `repository` is the directory of the backups, if there is one. */
 export async function readMember(

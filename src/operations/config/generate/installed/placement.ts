@@ -27,11 +27,11 @@ export interface InstalledEnsemble extends Omit<JobInputs, 'generated'> {
   readonly metricsPorts?: ReadonlyMap<number, string>
 }
 
-const NO_PATHS = { confDir: '/', dataDir: '/', logDir: null }
+export const NO_PATHS = { confDir: '/', dataDir: '/', logDir: null }
 const ENSEMBLE_JOB_DIRECTORY = /^(cron|timer)\//
 
 const hostOf = ({ member }: GeneratedMember): string => member.line.addresses[0]!.host
-const isEnsembleJob = ({ name }: NewFile): boolean => ENSEMBLE_JOB_DIRECTORY.test(name)
+export const isEnsembleJob = ({ name }: NewFile): boolean => ENSEMBLE_JOB_DIRECTORY.test(name)
 
 /** `hosts` are the members that could be read. The repository is created on the first. Throws `usage`. */
 export function filesFor(
@@ -112,7 +112,7 @@ const movedTo = ({ member }: GeneratedMember, file: NewFile): NewFile => ({
 })
 
 /** Replaces the user of a check, who cannot read the server's key stores. Editing the text covers ejected templates. */
-function runAs(user: string, file: NewFile): NewFile {
+export function runAs(user: string, file: NewFile): NewFile {
   const cronUser = /(?<=^[\d*]\S* (?:\S+ ){4})zkops(?= )/m
   return { ...file, text: file.text.replace(cronUser, user).replace(/^DynamicUser=yes$/m, `User=${user}`) }
 }

@@ -10,6 +10,7 @@ import { membership, type NewMember, newMembers } from '../../../../config/profi
 import { releaseFor } from '../../../../config/release.ts'
 import type { SavedEnsemble } from '../../../../ensemble/inventory/saved.ts'
 import { isThisMachine } from '../../../../hosts/member-host.ts'
+import { isOnEngine } from '../../../../net/platform/container.ts'
 import { GET_HOSTS } from '../../../../support/advice.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import { repositoryFindings, repositoryOf } from '../extras/backup-jobs.ts'
@@ -22,6 +23,7 @@ import { defaultNameFindings, type GenerateOptions } from '../generate.ts'
 import { checkedName } from '../options.ts'
 import { staleFileFindings } from '../stale-files.ts'
 import { probeQuorumTls } from './election-ports.ts'
+import { engineJobs } from './engine-jobs.ts'
 import { type MemberHostFacts, readMember, type UnreadMember } from './members.ts'
 import { metricsPortOf, prometheusSteps } from './metrics.ts'
 import { filesFor, type InstalledEnsemble } from './placement.ts'
@@ -32,6 +34,7 @@ export interface JobsOptions extends ExtraRequest, Pick<GenerateOptions, 'name' 
   /** The user has not passed --name. */
   readonly hasDefaultName: boolean
   readonly output: string
+  readonly sudo: boolean
   readonly target: TargetBase
   readonly saved: SavedEnsemble | undefined
   readonly signal: AbortSignal
@@ -43,9 +46,13 @@ const PERSONAL_FILES_STEP =
 const UNSEEN_PORTS_STEP =
   'No job checks the quorum certificates, because the election ports cannot be reached from here. If the members use quorum TLS, generate the jobs on a member too.'
 
+const isScheduler = (extra: string): boolean => extra === 'cron' || extra === 'timer'
+
 /** Throws `usage`, `input.*`, and the failure of the first member if no member can be read. */
 export async function planJobs(options: JobsOptions): Promise<PlannedFiles & { readonly next: readonly string[] }> {
-  const { target, output, extras, backup, signal } = options
+  const { target, output, signal } = options
+  const request = withoutEngineJobs(options)
+  const { extras, backup } = request
   const name = checkedName((options.hasDefaultName && nameOfPods(target)) || options.name)
   const wanted = membersOf(options)
   const members = newMembers(wanted.members)
@@ -54,7 +61,7 @@ export async function planJobs(options: JobsOptions): Promise<PlannedFiles & { r
   const results = await Promise.all(namedFirst(target).map((server) => readMember(server, repository, signal)))
   const unread = results.filter((result): result is UnreadMember => 'error' in result)
   const facts = results.filter((result): result is MemberHostFacts => !('error' in result))
-  const needsHosts = extras.includes('cron') || extras.includes('timer')
+  const needsHosts = extras.some(isScheduler)
   if (needsHosts && facts.length === 0 && !canDoWithoutHosts(options)) throw unread[0]!.error
   const hasTlsElectionPort = facts.length === 0 ? await probeQuorumTls(target, signal) : false
 
@@ -65,9 +72,10 @@ export async function planJobs(options: JobsOptions): Promise<PlannedFiles & { r
   const metricsPorts = new Map(results.map((member) => [member.server.id, metricsPortOf(member, results)]))
   const isOnMember = await runsOnMember(target)
   const ensemble = { name, members, release, inventory, hasTlsElectionPort, metricsPorts, isOnMember }
-  const placedFiles = filesFor(hosts, options, ensemble)
+  const placedFiles = filesFor(hosts, request, ensemble)
+  const onEngine = request === options ? { files: [], steps: [] } : engineJobs(options, ensemble)
   const files = withJobInstallers(
-    arePods(target.servers) ? withoutMetricsJob(placedFiles) : placedFiles,
+    arePods(target.servers) ? withoutMetricsJob(placedFiles) : [...placedFiles, ...onEngine.files],
     options.mailTo,
   )
 
@@ -77,7 +85,7 @@ export async function planJobs(options: JobsOptions): Promise<PlannedFiles & { r
   const findings = [
     ...wanted.findings,
     ...defaultNameFindings(files, wanted, { name, inventory: file }),
-    ...repositoryFindings(backup),
+    ...repositoryFindings(options.backup),
     ...staleFileFindings({ directory: output, names: files.map(({ name }) => name), drafts, hasMembers: false }),
   ]
   return {
@@ -86,12 +94,33 @@ export async function planJobs(options: JobsOptions): Promise<PlannedFiles & { r
     next: [
       ...copySteps(files, inventory, name),
       ...(extras.includes('prometheus') ? prometheusSteps(results, output) : []),
-      ...installSteps(files, hosts, needsHosts ? unread : [], { ...options, name }),
+      ...installSteps(
+        files.filter((file) => !onEngine.files.some(({ name }) => name === file.name)),
+        hosts,
+        needsHosts ? unread : [],
+        { ...request, name },
+      ),
+      ...onEngine.steps,
       ...(needsHosts ? personalFilesSteps(ensemble) : []),
       ...(hasTlsElectionPort === undefined ? [UNSEEN_PORTS_STEP] : []),
     ],
   }
 }
+
+/** The request for the files that are the same on every platform. It is `options` itself unless the engine gets jobs. */
+function withoutEngineJobs(options: JobsOptions): JobsOptions {
+  if (!options.extras.some(isScheduler) || !areOnEngine(options.target.servers)) return options
+  return {
+    ...options,
+    extras: options.extras.filter((extra) => !isScheduler(extra)),
+    backup: undefined,
+    jobs: undefined,
+  }
+}
+
+/** A member whose container is missing has no `exec` that names one. */
+const areOnEngine = (servers: TargetBase['servers']): boolean =>
+  servers.some(isOnEngine) && servers.every((server) => isOnEngine(server) || server.execProblem !== undefined)
 
 /** The health check needs only the client ports. Host access that is configured but fails remains an error. */
 function canDoWithoutHosts({ jobs = ['health'], backup, target }: JobsOptions): boolean {

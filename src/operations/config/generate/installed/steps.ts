@@ -79,7 +79,7 @@ function checkSteps(member: UnreadMember, allJobs: readonly NewFile[], output: s
 }
 
 /** Installing a job for both cron and systemd would do its work twice, so the units are offered as an alternative. */
-function schedulerSteps(
+export function schedulerSteps(
   jobs: readonly NewFile[],
   purpose: string,
   command: (names: readonly string[]) => string,
