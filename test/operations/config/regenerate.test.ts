@@ -111,13 +111,20 @@ describe('hosts', () => {
 })
 
 describe('Compose', () => {
-  const ports = (text: string): string[] => text.match(/(?<=127\.0\.0\.1:)\d+/g)!
+  const ports = (text: string): string[] => text.match(/(?<=127\.0\.0\.1:\$\{ZK_PORT_\d+:-)\d+/g)!
+
+  test('the jobs are generated for the engine, because the host does not resolve the members', async () => {
+    const { generate } = regenerator({ extras: ['compose', 'cron'] })
+    const { next } = await generate('1')
+    expect(next.at(-1)).toMatch(/: zkops config generate --inventory out.zkops.yaml .*--with cron --output out.jobs$/)
+    expect(next.join()).not.toContain('install-job.sh')
+  })
 
   test('ports follow from the ids, and those in use are kept', { tags: ['slow'] }, async () => {
     const { generate, read, edit } = regenerator(COMPOSE)
     await generate('235')
     expect(ports(read('compose/compose.yaml'))).toEqual(['2182', '2183', '2185'])
-    edit('compose/compose.yaml', (text) => text.replace(':2185:', ':2181:'))
+    edit('compose/compose.yaml', (text) => text.replace(/\$\{ZK_PORT_5.*?\}/, '2181'))
     await generate('1235')
     expect(ports(read('compose/compose.yaml'))).toEqual(['2184', '2182', '2183', '2181'])
   })
