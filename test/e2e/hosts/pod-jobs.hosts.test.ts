@@ -106,7 +106,7 @@ describeInFull.each(Object.keys(SITES))('%s', (layout) => {
     expect(await runJob('zk-age')).toMatch(/Complete.*OK/s)
     expect(await runJob('zk-backup')).toMatch(/Complete.*valid/s)
 
-    // The server stops, and nothing restarts it.
+    // The server hangs.
     const pod = await site.pod('zk-2')
     await site.nodes.must('kill -STOP $(pgrep -x java --ns $(pod-pid default zk-2) --nslist net)')
     const alert = await runJob('zk-health')
@@ -117,11 +117,12 @@ describeInFull.each(Object.keys(SITES))('%s', (layout) => {
     expect(await runJob('zk-health')).toMatch(/ended: health\..*server 3/)
     await passes()
 
+    // The repository is lost, and comes back from a copy.
     const backups = `/volumes/${await kubectl("get pvc zk-backup -o 'jsonpath={.spec.volumeName}'")}`
-    await site.nodes.must(`mv ${backups}/repository.json ${backups}/lost+found`)
+    await site.nodes.must(`cp -a ${backups} /volumes/away && rm -r ${backups}/*`)
     expect(await runJob('zk-age')).toContain('Failed')
     expect(await runJob('zk-backup')).toContain('Failed')
-    await site.nodes.must(`mv ${backups}/lost+found/repository.json ${backups}`)
+    await site.nodes.must(`cp -a /volumes/away/. ${backups}/`)
     expect(await runJob('zk-age')).toContain('Complete')
     expect(await runJob('zk-backup')).toContain('Complete')
     await site.expectIntact()

@@ -6,7 +6,7 @@ import { checksOf } from '../../../src/operations/health/checks.ts'
 import { restartSummary } from '../../../src/operations/health/restart-summary.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
 import { type Replay, recordedReports } from '../../helpers/fixtures/kubernetes.ts'
-import type { MemberEdit, RuleCase } from './rule-cases.ts'
+import { blocked, type MemberEdit, type RuleCase } from './rule-cases.ts'
 import { findings, limits } from './rule-views.ts'
 
 const everyMember = (edit: MemberEdit): RuleCase['members'] => ({ 1: edit, 2: edit, 3: edit })
@@ -104,4 +104,9 @@ test('without kubectl, pods are not checked, their restart is not proven, and th
   expect(checks.find(({ code }) => code === 'health.pod-unready')!.status).toBe('unknown')
   expect(toCheckMore).toBe('pass --connect kubectl://zk-0 on a machine with kubectl')
   expect(restartSummary(view).members[0]!.answer).toBe('unknown')
+})
+
+test('without kubectl, the remedy for an unreachable pod is its address', () => {
+  const { found } = findings({ members: { 3: { ...blocked, address: { host: 'zk-2.zk-headless' } } } })
+  expect(found.find(({ code }) => code === 'health.member-unreachable')!.remedy).toContain('--connect kubectl://zk-2')
 })

@@ -87,7 +87,7 @@ const down = { answer: null }
 const looking = { answer: { state: 'looking' } } as const
 /** Its zoo.cfg is of 3.4, and the others share its host: where clients connect to them stands nowhere. */
 const unseen = { answer: null, address: { clientPort: null } } as const
-const blocked = { answer: null, unreachable: 'network' } as const
+export const blocked = { answer: null, unreachable: 'network' } as const
 const loopback = { ...blocked, address: { loopbackOnly: true } } as const
 const wrongTls = { answer: null, unreachable: 'tls' } as const
 const all = (edit: MemberEdit) => ({ 1: edit, 2: edit, 3: edit })

@@ -10,6 +10,7 @@ import {
   stateOf,
 } from '../../../net/observe/model.ts'
 import { isKnownDown } from '../../../net/platform/model.ts'
+import { podAddressOf } from '../../../net/platform/pod-host.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
 import { allOf, knownRoles, knownVoters, memberNeed, reports } from '../coverage.ts'
@@ -60,9 +61,14 @@ function networkIssues(overview: Overview): readonly Issue[] {
         member,
         message: memberStateText(memberName(member), `not reachable from here (${why}); ${state}`),
         evidence: { countedByLeader: isSynced, nodeSilent: platform?.isNodeSilent },
-        remedy: platform?.state === 'down' ? OTHER_CONTAINER : (platform?.remedy ?? routeRemedy),
+        remedy: platform?.state === 'down' ? OTHER_CONTAINER : (platform?.remedy ?? routeRemedy ?? podRemedy(member)),
       }
     })
+}
+
+function podRemedy({ address }: ObservedMember): string | undefined {
+  const pod = podAddressOf(address.host)
+  return pod && `To read the state of its pod, pass --connect ${pod} on a machine with kubectl.`
 }
 
 /** Why the deployment gives this host no usable address for the member. Undefined if its address should work. */
