@@ -77,7 +77,12 @@ test.each(STREAMING)('snapshot %s can still read it', { tags: ['slow'] }, async 
 })
 
 test('snapshot diff compares two snapshots that do not fit in memory', { tags: ['slow'] }, async () => {
-  const { exitCode, stdout } = await zkops(['snapshot', 'diff', file, file], LIMITED)
+  // The comparison has a cache of 16 MiB, so it gets 20 MiB and a larger snapshot.
+  const limited = { nodeArgs: ['--wasm-max-mem-pages=320'] }
+  const larger = join(folder, 'snapshot.2')
+  writeFileSync(larger, snapshot([...BASE, ...Array.from({ length: 2 * NODES }, (_, i) => node(`/n${i}`))]))
+  expect((await zkops(['snapshot', 'show', larger], limited)).stderr).toContain('does not fit in memory')
+  const { exitCode, stdout } = await zkops(['snapshot', 'diff', larger, larger], limited)
   expect([exitCode, stdout]).toEqual([0, expect.stringContaining('0 added, 0 removed, 0 changed')])
 })
 
