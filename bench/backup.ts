@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -13,13 +13,15 @@ import { findSandbox } from '../src/sandbox/state.ts'
 import { noProgress } from '../src/support/progress.ts'
 import { installProgram } from '../test/helpers/programs/conda.ts'
 import { numbers, value } from './generate-log.ts'
+import { generateSmallLogs } from './generate-small-logs.ts'
 import { dataDirectory } from './inputs.ts'
 import type { BenchOptions } from './main.ts'
-import { type Command, ENV, type Run, runOnce, SLOW_ROUNDS } from './measure.ts'
+import { type Command, ENV, type Run, ratio, runInTurn, runOnce, SLOW_ROUNDS } from './measure.ts'
 import { atMost, headline, peakAtMost, type Row, slower, told } from './rows.ts'
 import { SERVER_JVM_FLAGS } from './server-flags.ts'
 
 const LOAD_MS_PER_MB = 60
+const SMALL_LOGS = 3000
 const IN_FLIGHT = 500
 /** The default of `backup archive`. */
 const INTERVAL_MS = 5000
@@ -77,14 +79,14 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
       backups.push(runOnce(restic(peer.program, 'backup', data), [0]))
     }
     yield headline(
-      slower('create : restic backup', creates, missing ?? backups, 1),
+      slower('create : restic backup', creates, missing ?? backups, 0.6),
       '`backup create`, 1 M znodes and 1 GB of logs',
       '`restic backup`',
     )
     if (baseline !== undefined) yield slower('create : the baseline', creates, earlier)
     yield peakAtMost('create: peak', creates, 350)
     yield told('size of the repository', size(repo) / 1e6, 'MB')
-    if (missing === undefined) yield told('the same : restic', size(repo) / size(peerRepo), 'x')
+    if (missing === undefined) yield atMost('the same : restic', size(repo) / size(peerRepo), 1, 'x')
 
     const restores: Run[] = []
     const peers: Run[] = []
@@ -101,7 +103,7 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
       peers.push({ wallMs: fetch.wallMs + build.wallMs, cpuMs: fetch.cpuMs + build.cpuMs, peakMiB: build.peakMiB })
     }
     yield headline(
-      slower('restore : restic restore and snapshot build', restores, missing ?? peers, 0.9),
+      slower('restore : restic restore and snapshot build', restores, missing ?? peers, 0.8),
       '`backup restore` of that backup',
       '`restic restore`, then `snapshot build`',
     )
@@ -112,6 +114,20 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+/** The cost of each log in a backup. The input does not depend on `--size`. */
+export async function* backupSmallLogs(root: string): AsyncGenerator<Row> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'zkops-bench-'))
+  const [data, repo] = [join(folder.path, 'data'), join(folder.path, 'repo')]
+  await generateSmallLogs(data, SMALL_LOGS)
+  const zkops: Command = [process.execPath, join(root, 'bin/run.js')]
+  const commands: Command[] = [
+    [...zkops, 'backup', 'create', data, '--repo', repo],
+    [...zkops, 'log', 'verify', data],
+  ]
+  const [creates, verifies] = runInTurn(commands, 5, { after: () => rmSync(repo, { recursive: true, force: true }) })
+  yield atMost('create, 3,000 small logs : log verify, CPU time', ratio(creates!, verifies!, 'cpuMs'), 3, 'x')
 }
 
 /** The archiver next to a standalone server that a client saturates with writes. */

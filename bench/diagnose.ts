@@ -74,12 +74,11 @@ function* differentErrors(zkops: Command, log: string, count: number): Generator
   yield atMost('the same, size of the JSON report', stdout.length / 1024, 100, 'KiB')
 }
 
-/** Compares with grep, which counts the lines that contain any literal of the rules. */
-export async function* diagnose(root: string, { megabytes }: BenchOptions): AsyncGenerator<Row> {
-  const directory = mkdtempSync(join(tmpdir(), 'zkops-bench-diagnose-'))
+/** The text that is repeated in each kind of server log. */
+export function logBlocks(root: string): Record<string, string> {
   const recorded = (name: string): string =>
     gunzipSync(readFileSync(join(root, 'test/fixtures/server-logs', name, 'zk1.log.gz'))).toString('latin1')
-  const blocks = {
+  return {
     'client traffic and restarts':
       recorded('3.4.14/rolling-restart') + Array.from({ length: 1000 }, (_, n) => client(n)).join(''),
     'an election loop': recorded('3.9.5/election-loop'),
@@ -90,13 +89,18 @@ export async function* diagnose(root: string, { megabytes }: BenchOptions): Asyn
       line('WARN', 'DataTree@301', `Unheard-of state of session 0x1000${(n * 7919).toString(16)}`),
     ).join(''),
   }
+}
+
+/** Compares with grep, which counts the lines that contain any literal of the rules. */
+export async function* diagnose(root: string, { megabytes }: BenchOptions): AsyncGenerator<Row> {
+  const directory = mkdtempSync(join(tmpdir(), 'zkops-bench-diagnose-'))
   try {
     const [log, patterns] = [join(directory, 'zookeeper.log'), join(directory, 'patterns')]
     writeFileSync(patterns, LITERALS.map((literal) => `${literal.replace(/[.$]/g, '\\$&')}\n`).join(''))
     // With its output on /dev/null, grep would stop at the first match.
     const grep: Command = ['sh', '-c', 'LC_ALL=C grep -E -c -f "$0" "$1" > "$1.count"', patterns, log]
     const zkops: Command = [process.execPath, join(root, 'bin/run.js'), 'diagnose', log]
-    for (const [name, block] of Object.entries(blocks)) {
+    for (const [name, block] of Object.entries(logBlocks(root))) {
       writeLog(log, block, megabytes)
       const [ours, theirs] = runInTurn([zkops, grep], ROUNDS, {
         exits: [0, 1],

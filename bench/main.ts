@@ -1,7 +1,7 @@
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import { addition } from './addition.ts'
-import { backup, backupArchive } from './backup.ts'
+import { backup, backupArchive, backupSmallLogs } from './backup.ts'
 import { backupArchivers } from './backup-archivers.ts'
 import { backupPlan } from './backup-plan.ts'
 import { changes } from './changes.ts'
@@ -11,6 +11,7 @@ import { divergence } from './divergence.ts'
 import { doctor } from './doctor.ts'
 import { everyday } from './everyday.ts'
 import { failedWrite } from './failed-write.ts'
+import { growthFiles, growthLive, growthServerLogs } from './growth/suites.ts'
 import { health } from './health.ts'
 import { inspectLive, inspectOffline } from './inspect.ts'
 import { log } from './log.ts'
@@ -54,6 +55,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   inspect: inspectOffline,
   'inspect-live': inspectLive,
   backup,
+  'backup-small-logs': backupSmallLogs,
   'backup-plan': backupPlan,
   'backup-archive': backupArchive,
   'backup-archivers': backupArchivers,
@@ -73,6 +75,9 @@ const SUITES: Readonly<Record<string, Suite>> = {
   walk,
   znodes,
   divergence,
+  growth: growthFiles,
+  'growth-live': growthLive,
+  'growth-diagnose': growthServerLogs,
 }
 
 // npm run bench [-- SUITE… --size MB --write]: each suite measures zkops beside its peers, and a missed target exits with 1.
