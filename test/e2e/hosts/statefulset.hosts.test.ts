@@ -31,7 +31,7 @@ async function deploy({ reconfig = false } = {}) {
   const rivals = new Set<string>()
   let watching = true
   const watcher = (async () => {
-    for (; watching; await sleep(1000)) {
+    for (; watching; await sleep(2000)) {
       // The pods answer at different times, so a handover can look like two leaders in a single sample.
       const seen = await leadersOf(cluster)
       if (seen.length > 1 && `${await leadersOf(cluster)}` === `${seen}`) rivals.add(`${seen}`)

@@ -6,9 +6,9 @@ const TIMEOUT_MS = 180_000
 type Probe<T> = () => T | undefined | false | Promise<T | undefined | false>
 
 /** Polls until the probe returns something other than undefined or false. Returns undefined after the timeout. */
-export async function within<T>(timeoutMs: number, probe: Probe<T>): Promise<T | undefined> {
+export async function within<T>(timeoutMs: number, probe: Probe<T>, longestPauseMs = 500): Promise<T | undefined> {
   const deadline = performance.now() + timeoutMs
-  for (let pause = 50; ; pause = Math.min(pause * 1.5, 500)) {
+  for (let pause = 50; ; pause = Math.min(pause * 1.5, longestPauseMs)) {
     const late = performance.now() > deadline
     const value = await probe()
     if (value !== undefined && value !== false) return value
@@ -21,9 +21,9 @@ export async function within<T>(timeoutMs: number, probe: Probe<T>): Promise<T |
 export async function until<T>(
   state: string | (() => Promise<string>),
   probe: Probe<T>,
-  timeoutMs = TIMEOUT_MS,
+  { timeoutMs = TIMEOUT_MS, longestPauseMs }: { timeoutMs?: number; longestPauseMs?: number } = {},
 ): Promise<T> {
-  const value = await within(timeoutMs, probe)
+  const value = await within(timeoutMs, probe, longestPauseMs)
   if (value !== undefined) return value
   throw new Error(`timed out waiting until ${typeof state === 'string' ? state : await state()}`)
 }

@@ -61,7 +61,8 @@ export interface Cluster extends AsyncDisposable {
 
 const FILES = join(ROOT, 'test/helpers/hosts/files')
 const PACKAGES = `containerd runc containernetworking-plugins ${IPTABLES}`.split(' ')
-const ROLLOUT_TIMEOUT_MS = 600_000
+/** A rollout takes minutes, and each run of kubectl a tenth of a second of CPU time. */
+const PATIENT = { timeoutMs: 600_000, longestPauseMs: 3000 }
 const POD_ADDRESSES = '192.0.2.128/25'
 
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
@@ -129,6 +130,7 @@ function clusterOf(network: Network, nodes: Host, operator: Host): Cluster {
       await until(
         async () => `kubectl get ${args} shows ${pattern}:\n${await get()}${await kubectl('events --types=Warning')}`,
         async () => pattern.test(await get()),
+        PATIENT,
       )
     },
     async serving(namespace = 'default') {
@@ -147,7 +149,7 @@ function clusterOf(network: Network, nodes: Host, operator: Host): Cluster {
           }
           return true
         },
-        ROLLOUT_TIMEOUT_MS,
+        PATIENT,
       )
     },
     pod: (name, namespace = 'default') => podOf(nodes, namespace, name),

@@ -46,7 +46,8 @@ export class Pod extends Host {
 
   /** The server's response to a four-letter command, or nothing if it does not respond. */
   async ask(word: string): Promise<string> {
-    return (await this.run(`echo ${word} | nc -w 5 127.0.0.1 2181`)).stdout
+    return (await this.run(`timeout 20 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181 && printf ${word} >&3 && cat <&3'`))
+      .stdout
   }
 
   /** The mode that `srvr` reports, or undefined if the server does not serve. */
