@@ -11,6 +11,7 @@
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { recordOffset } from '../../formats/txnlog/scan.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
+import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
 import { checkStoredPath, childPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'
 import type { ReadLogsOptions } from '../read/read-logs.ts'
@@ -65,6 +66,8 @@ export interface HistoryDone extends HistoryRange {
 
 /** Events per batch: few enough to be collected in V8's young generation. */
 const EVENTS_PER_BATCH = 256
+/** From this count on, the replaced states would take more memory than the current ones. */
+const MANY_EVENTS = 100_000
 
 /** Throws `usage` for an invalid path, and `input.*` if a log path or an audit log is missing. */
 export async function* logHistory(
@@ -168,6 +171,7 @@ class HistoryScan {
     for (const event of this.znodes.apply(txnAt(batch, row), location)) {
       if (!this.isInWindow(event.zxid, event.timeMs)) continue
       this.eventCount++
+      if (this.eventCount === MANY_EVENTS) limitOldSpaceGrowth()
       if (this.eventCount > this.limit) continue
       events.push(this.joinAudit === undefined ? event : { ...event, audited: this.joinAudit(event) })
     }

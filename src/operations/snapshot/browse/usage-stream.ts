@@ -20,6 +20,7 @@ import {
 } from '../../../formats/snapshot/kernel/usage.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
+import { limitOldSpaceGrowth } from '../../../support/heap-growth.ts'
 import {
   type DiskUsage,
   type DiskUsageOptions,
@@ -43,6 +44,7 @@ const NO_CHILDREN: readonly Usage[] = []
 const NOTHING_OMITTED: Omitted = { children: 0, nodes: 0, dataBytes: 0 }
 /** The number of extra entries that may accumulate before the list is trimmed. */
 const TRIM_SLACK = 1000
+const MANY_PREFIXES = 100_000
 
 export interface UsageStream {
   /** Returns false if the znodes are not in the order that servers write. The stream is then unusable. */
@@ -67,6 +69,7 @@ export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions):
   /** The depth of the target while its subtree is being read. */
   let targetDepth = OUTSIDE_TARGET
   let usage: Usage | undefined
+  let listedCount = 0
 
   /** Closes all prefixes at this level and deeper. */
   const closeTo = (to: number): void => {
@@ -114,12 +117,14 @@ export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions):
       children: childListing?.listed.slice() ?? NO_CHILDREN,
       omitted: childListing?.omitted.children ? childListing.omitted : NOTHING_OMITTED,
     }
-    if (parentListing === null) {
-      usage = prefixUsage
-      return
-    }
-    parentListing.listed.push(prefixUsage)
-    if (parentListing.listed.length > maxListed + TRIM_SLACK) trim(parentListing, maxListed)
+    if (parentListing === null) usage = prefixUsage
+    else addListed(parentListing, prefixUsage)
+  }
+
+  const addListed = (listing: Listing, child: Usage): void => {
+    listing.listed.push(child)
+    if (listing.listed.length > maxListed + TRIM_SLACK) trim(listing, maxListed)
+    if (++listedCount === MANY_PREFIXES) limitOldSpaceGrowth()
   }
 
   const openPrefix = (level: number, pathBytes: Uint8Array): void => {
