@@ -56,13 +56,28 @@ export class Pod extends Host {
   }
 }
 
+/** The fields of a pod and of a claim that lead from a path to its volume. */
+interface Specification {
+  readonly volumeName: string
+  readonly containers: readonly {
+    readonly name: string
+    readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly subPath?: string }[]
+  }[]
+  readonly volumes: readonly {
+    readonly name: string
+    readonly persistentVolumeClaim?: { readonly claimName: string }
+  }[]
+}
+
 export async function podOf(nodes: Host, namespace: string, name: string): Promise<Pod> {
-  const { items } = JSON.parse(await nodes.must(`kubectl -n ${namespace} get pods,pvc -o json`))
-  const specOf = (wanted: string) => items.find(({ metadata }) => metadata.name === wanted).spec
+  const items: { metadata: { name: string }; spec: Specification }[] = JSON.parse(
+    await nodes.must(`kubectl -n ${namespace} get pods,pvc -o json`),
+  ).items
+  const specOf = (wanted: string) => items.find(({ metadata }) => metadata.name === wanted)!.spec
   const { containers, volumes } = specOf(name)
   const directories = new Map<string, string>()
-  for (const mount of containers.find((one) => one.name === CONTAINER).volumeMounts) {
-    const claim = volumes.find((one) => one.name === mount.name).persistentVolumeClaim?.claimName
+  for (const mount of containers.find((one) => one.name === CONTAINER)!.volumeMounts) {
+    const claim = volumes.find((one) => one.name === mount.name)!.persistentVolumeClaim?.claimName
     if (claim !== undefined)
       directories.set(mount.mountPath, join('/volumes', specOf(claim).volumeName, mount.subPath ?? ''))
   }
