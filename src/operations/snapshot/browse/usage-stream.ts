@@ -20,7 +20,7 @@ import {
 } from '../../../formats/snapshot/kernel/usage.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
-import { limitOldSpaceGrowth } from '../../../support/heap-growth.ts'
+import { limitHeapGrowth } from '../../../support/heap-growth.ts'
 import {
   type DiskUsage,
   type DiskUsageOptions,
@@ -44,7 +44,7 @@ const NO_CHILDREN: readonly Usage[] = []
 const NOTHING_OMITTED: Omitted = { children: 0, nodes: 0, dataBytes: 0 }
 /** The number of extra entries that may accumulate before the list is trimmed. */
 const TRIM_SLACK = 1000
-const MANY_PREFIXES = 100_000
+const MANY_PREFIXES = 10_000
 
 export interface UsageStream {
   /** Returns false if the znodes are not in the order that servers write. The stream is then unusable. */
@@ -124,7 +124,7 @@ export function usageStream({ path: targetPath, depth, top }: DiskUsageOptions):
   const addListed = (listing: Listing, child: Usage): void => {
     listing.listed.push(child)
     if (listing.listed.length > maxListed + TRIM_SLACK) trim(listing, maxListed)
-    if (++listedCount === MANY_PREFIXES) limitOldSpaceGrowth()
+    if (top === undefined && ++listedCount === MANY_PREFIXES) limitHeapGrowth()
   }
 
   const openPrefix = (level: number, pathBytes: Uint8Array): void => {
