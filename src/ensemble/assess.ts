@@ -7,6 +7,7 @@ import { hasInventory } from '../config/inventory/target.ts'
 import { isKeeper } from '../net/observe/keeper.ts'
 import type { Membership } from '../net/observe/membership.ts'
 import { isInQuorum, type ObservedMember, type ObserveOptions, stateOf } from '../net/observe/model.ts'
+import { withoutDoubtfulList } from '../net/observe/server-lists.ts'
 import { accessOf } from './access.ts'
 import { examineMembers } from './examine-members.ts'
 import { inferStates } from './infer-states.ts'
@@ -38,8 +39,9 @@ export async function assessEnsemble(foundTarget: FoundTarget, options: AssessOp
   const observed = await observeFound(foundTarget, { login: () => storedLogin(target), ...options, access, ...depth })
   if (observed.writeHazard !== undefined) return observed
 
-  const queriedMembers = await examineMembers(observed.overview.members, target, access, options)
   const reportedList = observed.overview.membership
+  const observedMembers = observed.overview.members.map((member) => withoutDoubtfulList(member, reportedList))
+  const queriedMembers = await examineMembers(observedMembers, target, access, options)
   if (queriedMembers.some(({ answer }) => answer !== null)) await noteFirstUse(target, reportedList)
   const hasOnlyInventory = hasInventory(target) && reportedList === null && !queriedMembers.some(isInQuorum)
   const storedList = hasOnlyInventory ? await readStoredMembership(queriedMembers, target, options) : null

@@ -48,6 +48,18 @@ export function listGroups(members: readonly ObservedMember[]): readonly ListGro
   }))
 }
 
+/**
+ * Without reconfig, a server writes its list to /zookeeper/config only when it follows. A leader may therefore show that of
+ * an old snapshot, so its list is unknown if it differs from `common`.
+ */
+export function withoutDoubtfulList(member: ObservedMember, common: Membership | null): ObservedMember {
+  const { answer } = member
+  const list = answer?.membership
+  const isStaticZnode = list?.from === 'config-znode' && !list.version
+  if (answer?.state !== 'leading' || !isStaticZnode || common === null) return member
+  return listDifferences(list, common).length === 0 ? member : { ...member, answer: { ...answer, membership: null } }
+}
+
 /** At least one member, each of which reports a list. */
 type MemberGroup = readonly ObservedMember[]
 
