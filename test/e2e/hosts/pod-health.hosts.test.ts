@@ -209,6 +209,9 @@ END`)
   })
 
   test('a rolling update decides which pods would get a template that cannot start', async () => {
+    // Under OnDelete, the controller never makes a revision the current one.
+    await patch('sts/zk', { updateStrategy: { type: 'RollingUpdate' } })
+    await cluster.kubectl('rollout status sts/zk')
     const containers = [{ name: 'zookeeper', envFrom: [{ configMapRef: { name: 'later' } }] }]
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 3 } }
     await patch('sts/zk', { updateStrategy, template: { spec: { containers } } })
