@@ -55,9 +55,9 @@ export async function deployPods(layout: SiteLayout, zkops: string): Promise<Sit
   const pods = new Map(await Promise.all(IDS.map(async (id) => [id, await cluster.pod(`zk-${id - 1}`)] as const)))
   const ensemble = ensembleOf(cluster, pods)
   const witness = await cluster.startWitness(IDS)
-  const address = `--connect kubectl://zk-${layout.route.entry - 1}`
+  const address = `kubectl://zk-${layout.route.entry - 1}`
   const isSaved = layout.route.via === 'inventory'
-  if (isSaved) await cluster.type(`zkops config inventory init ${address} --execute`)
+  if (isSaved) await cluster.type(`zkops init ${address} --execute`)
   const bystander = await addOtherContext(cluster)
   // Only an address that the operator types means the current context.
   const switched = (line: string): Promise<CliResult> => bystander.during(() => shell(line))
@@ -72,7 +72,7 @@ export async function deployPods(layout: SiteLayout, zkops: string): Promise<Sit
     bystander,
     terminalAt: () => ({
       shell: switched,
-      zkops: (args) => (isSaved ? switched(`zkops ${args}`) : shell(`zkops ${args} ${address}`)),
+      zkops: (args) => (isSaved ? switched(`zkops ${args}`) : shell(`zkops ${args} --connect ${address}`)),
     }),
     connectionFlags: '--timeout 20s',
     loginOn: unsupported,
