@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { checkTreeSize } from '../../src/datadir/read/tree-size.ts'
 import { OPEN_ACL } from '../../src/formats/snapshot/acls.ts'
+import { jsonText } from '../../src/render/common/json.ts'
 import { listingJson, znodeJson } from '../../src/render/znode/json.ts'
 import { ZkopsError } from '../../src/support/errors.ts'
 import type { PointInTime } from '../../src/support/point-in-time.ts'
@@ -38,7 +39,11 @@ function failure(error: unknown): unknown {
 
 async function answers(source: OfflineTree, path: string, children: boolean): Promise<unknown> {
   const listing = children ? await listChildren(source, path) : { path, children: [] }
-  return [listingJson(listing, source), znodeJson(await znodeAt(source, path), source), await source.data(path)]
+  return [
+    jsonText(listingJson(listing, source)),
+    znodeJson(await znodeAt(source, path), source),
+    await source.data(path),
+  ]
 }
 
 /** Compares the answers for each path, and returns whether the snapshot was streamed. */

@@ -115,9 +115,9 @@ describe('Compose', () => {
 
   test('the jobs are generated for the engine, because the host does not resolve the members', async () => {
     const { generate } = regenerator({ extras: ['compose', 'cron'] })
-    const { next } = await generate('1')
-    expect(next.at(-1)).toMatch(/: zkops config generate --inventory out.zkops.yaml .*--with cron --output out.jobs$/)
-    expect(next.join()).not.toContain('install-job.sh')
+    const { steps } = await generate('1')
+    expect(steps.at(-1)).toMatch(/: zkops config generate --inventory out.zkops.yaml .*--with cron --output out.jobs$/)
+    expect(steps.join()).not.toContain('install-job.sh')
   })
 
   test('ports follow from the ids, and those in use are kept', { tags: ['slow'] }, async () => {
