@@ -33,7 +33,7 @@ export function newServiceSteps(
     const list = serverList([...members, joiner])
     if (model === undefined) {
       return [
-        `Start a container ${host} like those of the members, with the id ${joiner.id}, empty volumes and this server list:\n${list}`,
+        `Start a container ${host} like those of the members, with the id ${joiner.id}, new volumes and this server list:\n${list}`,
       ]
     }
     const variables = [variableLine(model, 'ZOO_MY_ID', `${joiner.id}`), variableLine(model, 'ZOO_SERVERS', list)]
