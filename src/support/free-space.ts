@@ -16,12 +16,8 @@ const RESERVE_BYTES = 1 << 20
 /** How much may be written to a temporary directory. */
 export const usableBytes = (directory: string): number => fileSystemOf(directory).freeBytes - RESERVE_BYTES
 
-/**
- * TMPDIR if it is set. Otherwise the first temporary directory with space for `bytes`, or else the one with the most.
- * Memory is the last resort.
- */
+/** The first temporary directory with space for `bytes`, or else the one with the most. Memory is the last resort. */
 export function temporaryParent(bytes = 0): string {
-  if (process.env.TMPDIR) return resolve(process.env.TMPDIR)
   const isUsable = (path: string): boolean => isAccessible(`${path}/`, constants.W_OK) && usableBytes(path) > 0
   const disks = [resolve(tmpdir()), '/var/tmp', '/tmp'].filter(isUsable)
   const fittingDisk = disks.find((path) => usableBytes(path) > bytes)
