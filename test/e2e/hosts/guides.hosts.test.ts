@@ -44,7 +44,7 @@ describeInFull('the output in the guides', () => {
     await until('server 2 exits', async () => (await host.run('systemctl is-active zookeeper')).exitCode !== 0)
     await ensemble.serving(1, 3)
 
-    await follow('zkops doctor', '', 1)
+    await follow('zkops diagnose', '', 1)
     await follow('zkops data repair', '--execute')
     expect([await ensemble.mode(2), page.pending()]).toEqual(['follower', []])
   })
