@@ -17,7 +17,7 @@ import { manPage } from './man.ts'
 import { readCommands } from './manifest.ts'
 import { pageFile, table, topicPage } from './reference.ts'
 import { sharedFlagsText } from './shared-flags.ts'
-import { advisedWordsTable, flagsTable, synonymsList, wordsTable } from './words.ts'
+import { flagsTable, synonymsList, wordsTable } from './words.ts'
 
 const PAGES = 'dist/docs'
 const REFERENCE = `${PAGES}/reference`
@@ -65,7 +65,6 @@ fillIn(
 )
 for (const group of SHARED_GROUPS) fillIn('docs/flags.md', group, sharedFlagsText(group, commands))
 fillIn('docs/words.md', 'words', wordsTable())
-fillIn('docs/words.md', 'advised words', advisedWordsTable())
 fillIn('docs/words.md', 'synonyms', synonymsList())
 fillIn('docs/words.md', 'flags', flagsTable())
 

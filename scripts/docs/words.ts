@@ -32,11 +32,4 @@ export function flagsTable(): string {
   return table(['command', 'flags', 'meaning'], rows)
 }
 
-export function advisedWordsTable(): string {
-  const rows = WORDS.flatMap(([spellings, meaning]) =>
-    typeof meaning === 'string' ? [] : [[codeList(spellings), meaning.why]],
-  )
-  return table(['words', 'reason'], rows)
-}
-
 export const synonymsList = (): string => SYNONYMS.map((group) => `- ${group.map(code).join(', ')}`).join('\n')
