@@ -93,10 +93,9 @@ test.each(RULE_CASES.map((one, i) => [`${i} ${one.code}`, one] as const))('%s fi
   if (one.also?.includes('*') !== true) expect([...found].sort()).toEqual([one.code, ...(one.also ?? [])].sort())
 })
 
-test('every rule has a case, a unique code and id, and an explanation', () => {
+test('every rule has a case, a unique code, and an explanation', () => {
   const proven = new Set(RULE_CASES.map(({ code }) => `config.${code}`))
   expect(RULES.map(({ code }) => code).filter((code) => !proven.has(code))).toEqual([])
-  expect(new Set(RULES.map(({ id }) => id)).size).toBe(RULES.length)
   expect(new Set(RULES.map(({ code }) => code)).size).toBe(RULES.length)
   for (const [code, explanation] of Object.entries(CONFIG_FINDINGS)) {
     expect(code).toMatch(/^config\.[a-z0-9-]+$/)

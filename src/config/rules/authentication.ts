@@ -7,7 +7,6 @@ import { memberRule, type Rule, whenSet } from './rule.ts'
 
 export const AUTHENTICATION_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-X13',
     code: 'config.kerberos-reconfig',
     level: 'LOW',
     summary: 'New members are rejected until the others restart.',
@@ -27,7 +26,6 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X20',
     code: 'config.sasl-login',
     level: 'HIGH',
     summary: 'SASL is enabled, but logins cannot succeed.',
@@ -57,7 +55,6 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X14',
     code: 'config.forwarded-for',
     level: 'HIGH',
     summary: 'Clients can spoof their address.',
@@ -71,7 +68,6 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X15',
     code: 'config.plain-and-tls',
     level: 'LOW',
     summary: 'Clients can also connect without TLS.',
@@ -94,7 +90,6 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X16',
     code: 'config.audit-off',
     level: 'LOW',
     summary: 'The audit log is disabled.',
@@ -105,7 +100,6 @@ export const AUTHENTICATION_RULES: readonly Rule[] = [
     check: whenSet('audit.enable', false, 'changes are not audited', { sinceMinor: 6 }),
   }),
   memberRule({
-    id: 'L-X17',
     code: 'config.super-digest',
     level: 'MEDIUM',
     summary: 'The superuser password crosses the network in plaintext.',

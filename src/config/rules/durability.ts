@@ -21,7 +21,6 @@ export const NETWORK_KINDS = /^(nfs|cifs|smb|ceph|gluster|fuse\.|9p|lustre|afs)/
 
 export const DURABILITY_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-D11',
     code: 'config.db-autocreate',
     level: 'MEDIUM',
     summary: 'A member with an empty data directory votes immediately.',
@@ -38,7 +37,6 @@ export const DURABILITY_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D12',
     code: 'config.datadir-autocreate',
     level: 'MEDIUM',
     summary: 'Missing data directories are created silently.',
@@ -61,7 +59,6 @@ export const DURABILITY_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D13',
     code: 'config.trust-empty',
     level: 'HIGH',
     summary: 'A missing snapshot is not detected.',
@@ -72,7 +69,6 @@ export const DURABILITY_RULES: readonly Rule[] = [
     check: whenSet('snapshot.trust.empty', true, 'logs without a snapshot are treated as complete'),
   }),
   memberRule({
-    id: 'L-D14',
     code: 'config.digest-off',
     level: 'MEDIUM',
     summary: 'Corruption of the tree is not detected.',
@@ -83,7 +79,6 @@ export const DURABILITY_RULES: readonly Rule[] = [
     check: whenSet('digest.enabled', false, 'divergence between members is not detected', { sinceMinor: 6 }),
   }),
   memberRule({
-    id: 'L-D15',
     code: 'config.network-file-system',
     level: 'MEDIUM',
     summary: 'Transaction logs are on a network file system.',
@@ -100,7 +95,6 @@ export const DURABILITY_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D16',
     code: 'config.mount-options',
     level: 'MEDIUM',
     summary: 'The mount options may prevent an fsync from reaching the disk.',

@@ -6,7 +6,6 @@ import { memberRule, type Rule } from './rule.ts'
 
 export const DYNAMIC_FILE_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-S12',
     code: 'config.dynamic-name-version',
     level: 'HIGH',
     summary: 'The name of the dynamic file is misread as a version.',
@@ -27,7 +26,6 @@ export const DYNAMIC_FILE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S13',
     code: 'config.leftover-next',
     level: 'HIGH',
     summary: 'A proposed configuration was left next to the configuration file.',
@@ -43,7 +41,6 @@ export const DYNAMIC_FILE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S14',
     code: 'config.directory-not-writable',
     level: 'HIGH',
     summary: 'The configuration directory is not writable, which reconfiguration requires.',

@@ -21,7 +21,6 @@ const RISKY_COMMANDS = new Set([...EXPENSIVE_COMMANDS, 'cons', 'dump', 'stat', '
 
 export const EXPOSURE_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-X01',
     code: 'config.skip-acl',
     level: 'ERROR',
     isRisk: true,
@@ -33,7 +32,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     check: whenSet('skipACL', 'yes', 'every client has unrestricted access'),
   }),
   memberRule({
-    id: 'L-X02',
     code: 'config.admin-exposed',
     level: 'HIGH',
     isRisk: true,
@@ -58,7 +56,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X03',
     code: 'config.admin-restore',
     level: 'ERROR',
     isRisk: true,
@@ -88,7 +85,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X21',
     code: 'config.admin-secrets',
     level: 'HIGH',
     summary: 'The AdminServer shows a secret to every user of the host.',
@@ -113,7 +109,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X22',
     code: 'config.secret-flag',
     level: 'HIGH',
     summary: 'A JVM flag shows a secret in the process list.',
@@ -129,7 +124,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X18',
     code: 'config.admin-off',
     level: 'MEDIUM',
     summary: 'The AdminServer is configured but does not start.',
@@ -149,7 +143,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X04',
     code: 'config.four-letter-words-wide',
     level: 'MEDIUM',
     summary: 'The whitelist allows four-letter commands that are expensive or change server state.',
@@ -174,7 +167,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X05',
     code: 'config.four-letter-words-narrow',
     level: 'LOW',
     summary: 'The server does not report its metrics.',
@@ -200,7 +192,6 @@ export const EXPOSURE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X06',
     code: 'config.metrics-exposed',
     level: 'LOW',
     summary: 'Metrics are exposed on all addresses.',

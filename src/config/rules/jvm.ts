@@ -73,7 +73,6 @@ function oldestPossibleJava(installed: number | undefined, release: Release): { 
 
 export const JVM_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-J01',
     code: 'config.jvm-flag-invalid',
     level: 'ERROR',
     summary: 'Java does not start with these JVM flags.',
@@ -86,7 +85,6 @@ export const JVM_RULES: readonly Rule[] = [
       jvm === null ? [] : [...issuesOf(jvm.fatal, 'Java does not start: '), ...removedOptions(jvm, context)],
   }),
   memberRule({
-    id: 'L-J02',
     code: 'config.jvm-flag-ignored',
     level: 'MEDIUM',
     summary: 'JVM flags do not reach the server as written.',
@@ -99,7 +97,6 @@ export const JVM_RULES: readonly Rule[] = [
     check: (member) => [...issuesOf(member.jvm?.ignored, ''), ...unreadProperties(member)],
   }),
   memberRule({
-    id: 'L-J03',
     code: 'config.jvm-flags-not-checked',
     level: 'INFO',
     summary: 'Some or all JVM flags are unknown and were not checked.',
@@ -114,7 +111,6 @@ export const JVM_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-J04',
     code: 'config.unknown-class',
     level: 'ERROR',
     summary: 'A setting names a class that ZooKeeper does not provide.',

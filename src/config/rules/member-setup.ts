@@ -9,7 +9,6 @@ import { filesRule, memberRule, type Rule } from './rule.ts'
 
 export const MEMBER_SETUP_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-S15',
     code: 'config.no-client-port',
     level: 'HIGH',
     summary: 'The member has no client port.',
@@ -43,7 +42,6 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S16',
     code: 'config.relative-directory',
     level: 'MEDIUM',
     summary: 'A data directory has a relative path.',
@@ -61,7 +59,6 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
     },
   }),
   filesRule({
-    id: 'L-S17',
     code: 'config.shared-port',
     level: 'ERROR',
     summary: 'Two members on one host share a port or a directory.',
@@ -72,7 +69,6 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
     check: ({ members }) => [...entryClashes(members), ...settingClashes(members)],
   }),
   memberRule({
-    id: 'L-S18',
     code: 'config.peer-type',
     level: 'MEDIUM',
     summary: 'peerType contradicts the server entry.',
@@ -99,7 +95,6 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S19',
     code: 'config.temporary-directory',
     level: 'HIGH',
     summary: 'Data is stored in a directory that gets cleaned up.',

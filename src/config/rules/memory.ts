@@ -32,7 +32,6 @@ function describeDefaultHeap(jvm: JvmEnv, release: Release): Pick<MemberIssue, '
 
 export const MEMORY_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-M01',
     code: 'config.heap-too-large',
     level: 'HIGH',
     summary: 'The heap is too large for the available memory.',
@@ -51,7 +50,6 @@ export const MEMORY_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-M02',
     code: 'config.no-heap-size',
     level: 'LOW',
     summary: 'The size of the heap is not set.',
@@ -74,7 +72,6 @@ export const MEMORY_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-M03',
     code: 'config.heap-resizes',
     level: 'LOW',
     summary: 'The heap grows while the server runs.',
@@ -95,7 +92,6 @@ export const MEMORY_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-M04',
     code: 'config.direct-memory',
     level: 'LOW',
     summary: 'Netty can use as much direct memory as the heap size.',
@@ -115,7 +111,6 @@ export const MEMORY_RULES: readonly Rule[] = [
     },
   }),
   filesRule({
-    id: 'L-M05',
     code: 'config.swap',
     level: 'MEDIUM',
     summary: 'The server can be swapped out.',

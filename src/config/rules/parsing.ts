@@ -32,7 +32,6 @@ function* duplicateKeys(settings: readonly Setting[]): Generator<MemberIssue> {
 
 export const PARSING_RULES: readonly Rule[] = [
   filesRule({
-    id: 'L-S01',
     code: 'config.rejected',
     level: 'ERROR',
     summary: 'A server of this release does not start with this file.',
@@ -47,7 +46,6 @@ export const PARSING_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S02',
     code: 'config.unknown-key',
     level: 'MEDIUM',
     summary: 'No server reads this key.',
@@ -59,7 +57,6 @@ export const PARSING_RULES: readonly Rule[] = [
     check: unknownKeys,
   }),
   memberRule({
-    id: 'L-S03',
     code: 'config.ineffective-key',
     level: 'HIGH',
     summary: 'The key has no effect in a configuration file.',
@@ -76,7 +73,6 @@ export const PARSING_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S04',
     code: 'config.jute-maxbuffer-in-file',
     level: 'HIGH',
     summary: 'jute.maxbuffer in a configuration file has no effect.',
@@ -102,7 +98,6 @@ export const PARSING_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S05',
     code: 'config.duplicate-key',
     level: 'MEDIUM',
     summary: 'A key is set twice with different values.',
@@ -116,7 +111,6 @@ export const PARSING_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S06',
     code: 'config.flag-overridden',
     level: 'MEDIUM',
     summary: 'A JVM flag conflicts with the configuration file.',

@@ -12,7 +12,6 @@ const MAX_SIMULATED_VOTERS = 255
 
 export const QUORUM_RULES: readonly Rule[] = [
   membershipRule({
-    id: 'L-E07',
     code: 'config.standalone-enabled',
     level: 'MEDIUM',
     summary: 'standaloneEnabled is not false.',
@@ -44,7 +43,6 @@ export const QUORUM_RULES: readonly Rule[] = [
     },
   }),
   ensembleRule({
-    id: 'L-E08',
     code: 'config.reconfig-differs',
     level: 'MEDIUM',
     summary: 'reconfigEnabled differs between members.',
@@ -55,7 +53,6 @@ export const QUORUM_RULES: readonly Rule[] = [
     check: ({ members, release }) => (release.minor < 5 ? [] : findMismatches(members, 'reconfigEnabled', release)),
   }),
   memberRule({
-    id: 'L-E09',
     code: 'config.reconfig-disabled',
     level: 'INFO',
     summary: 'The membership cannot be changed at run time.',
@@ -80,7 +77,6 @@ export const QUORUM_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-E10',
     code: 'config.open-reconfig',
     level: 'HIGH',
     summary: 'Any client can change the membership.',
@@ -96,7 +92,6 @@ export const QUORUM_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-E11',
     code: 'config.groups-and-reconfig',
     level: 'LOW',
     summary: 'Groups prevent adding and removing individual members.',
@@ -114,7 +109,6 @@ export const QUORUM_RULES: readonly Rule[] = [
     },
   }),
   membershipRule({
-    id: 'L-E12',
     code: 'config.blocking-group',
     level: 'MEDIUM',
     summary: 'Losing one group or one server breaks the quorum.',
@@ -145,7 +139,6 @@ export const QUORUM_RULES: readonly Rule[] = [
     },
   }),
   filesRule({
-    id: 'L-E13',
     code: 'config.oracle',
     level: 'HIGH',
     summary: 'The oracle can allow two servers to lead at the same time.',
@@ -183,7 +176,6 @@ export const QUORUM_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-E14',
     code: 'config.multi-address-old',
     level: 'MEDIUM',
     summary: 'multiAddress.enabled requires 3.6 on every member.',

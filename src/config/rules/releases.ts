@@ -7,7 +7,6 @@ import { filesRule, memberRule, type Rule } from './rule.ts'
 
 export const RELEASE_RULES: readonly Rule[] = [
   filesRule({
-    id: 'L-V01',
     code: 'config.release-loses-data',
     level: 'ERROR',
     isRisk: true,
@@ -22,7 +21,6 @@ export const RELEASE_RULES: readonly Rule[] = [
     },
   }),
   filesRule({
-    id: 'L-V02',
     code: 'config.release-diff-race',
     level: 'HIGH',
     summary: 'This release can lose transactions while a follower syncs.',
@@ -36,7 +34,6 @@ export const RELEASE_RULES: readonly Rule[] = [
     },
   }),
   filesRule({
-    id: 'L-V03',
     code: 'config.release-cve',
     level: 'HIGH',
     summary: 'This release has known security vulnerabilities.',
@@ -57,7 +54,6 @@ export const RELEASE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-V05',
     code: 'config.reconfig-too-old',
     level: 'MEDIUM',
     summary: 'Reconfiguration has known bugs in this release.',

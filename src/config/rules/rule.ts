@@ -110,8 +110,6 @@ export interface Issue {
 export type MemberIssue = Omit<Issue, 'member'>
 
 export interface Rule {
-  /** The number in the catalogue of rules. */
-  readonly id: string
   readonly code: `config.${string}`
   readonly level: Level
   /** The server works despite an error of this rule. Any other error keeps it from starting or serving. */
@@ -120,13 +118,12 @@ export interface Rule {
   check(context: LintContext): Iterable<Issue>
 }
 
-type Definition<Check = Rule['check']> = Pick<Rule, 'id' | 'code' | 'level' | 'isRisk'> &
-  FindingExplanation & { check: Check }
+type Definition<Check = Rule['check']> = Pick<Rule, 'code' | 'level' | 'isRisk'> & FindingExplanation & { check: Check }
 type MemberCheck = (member: Member, context: LintContext) => Iterable<MemberIssue>
 
 /** Creates a rule that checks all files together, even if there is only one. */
-export function filesRule({ id, code, level, isRisk, check, ...explanation }: Definition): Rule {
-  return { id, code, level, isRisk, explanation, check }
+export function filesRule({ code, level, isRisk, check, ...explanation }: Definition): Rule {
+  return { code, level, isRisk, explanation, check }
 }
 
 /** Creates a rule that checks each member separately. */

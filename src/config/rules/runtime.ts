@@ -25,7 +25,6 @@ const LITERAL_SWITCHES: Readonly<Record<string, { readonly words: readonly strin
 
 export const RUNTIME_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-M06',
     code: 'config.large-requests',
     level: 'LOW',
     summary: 'Requests of the maximum size do not fit in the heap.',
@@ -59,7 +58,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     },
   }),
   ensembleRule({
-    id: 'L-M07',
     code: 'config.jute-maxbuffer-differs',
     level: 'HIGH',
     summary: 'jute.maxbuffer differs between servers.',
@@ -70,7 +68,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     check: ({ members, release }) => findMismatches(members, 'jute.maxbuffer', release),
   }),
   memberRule({
-    id: 'L-M08',
     code: 'config.jute-maxbuffer-large',
     level: 'LOW',
     summary: 'Very large records are allowed.',
@@ -90,7 +87,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-M09',
     code: 'config.max-client-connections',
     level: 'MEDIUM',
     summary: 'The connection limit per address is disabled or too low.',
@@ -112,7 +108,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     },
   }),
   filesRule({
-    id: 'L-M10',
     code: 'config.open-files',
     level: 'MEDIUM',
     summary: 'The open file limit is too low.',
@@ -129,7 +124,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-M11',
     code: 'config.out-of-memory',
     level: 'LOW',
     summary: 'A server that runs out of memory leaves no heap dump or keeps running.',
@@ -146,7 +140,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-M12',
     code: 'config.pause-monitor',
     level: 'LOW',
     summary: 'JVM pauses are not monitored.',
@@ -165,7 +158,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-M13',
     code: 'config.leader-serves',
     level: 'INFO',
     summary: 'With three servers, a leader that serves no clients wastes a third of the capacity.',
@@ -182,7 +174,6 @@ export const RUNTIME_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-LIT',
     code: 'config.literal',
     level: 'HIGH',
     summary: 'A switch has an unrecognized value.',

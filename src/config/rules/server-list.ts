@@ -13,7 +13,6 @@ function isHostName(host: string): boolean {
 
 export const SERVER_LIST_RULES: readonly Rule[] = [
   filesRule({
-    id: 'L-S07',
     code: 'config.myid',
     level: 'ERROR',
     summary: 'The myid file is missing or invalid.',
@@ -30,7 +29,6 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-S08',
     code: 'config.id-range',
     level: 'MEDIUM',
     summary: 'The id of a member is outside 1 to 255.',
@@ -55,7 +53,6 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     },
   }),
   ensembleRule({
-    id: 'L-S09',
     code: 'config.server-lists-differ',
     level: 'HIGH',
     summary: 'Members have different server lists.',
@@ -68,7 +65,6 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     check: ({ members }) => serverListMismatches(members),
   }),
   memberRule({
-    id: 'L-S10',
     code: 'config.wildcard-host',
     level: 'HIGH',
     summary: 'A server entry has a host that other machines cannot reach.',
@@ -98,7 +94,6 @@ export const SERVER_LIST_RULES: readonly Rule[] = [
     },
   }),
   ensembleRule({
-    id: 'L-S11',
     code: 'config.mixed-addresses',
     level: 'MEDIUM',
     summary: 'Some members identify a server by host name and others by IP address.',

@@ -74,7 +74,6 @@ function rangeText(min: number | null, max: number | null): string {
 
 export const SETTING_RULES: readonly Rule[] = [
   memberRule({
-    id: 'E10',
     code: 'config.key-not-in-release',
     level: 'MEDIUM',
     summary: 'This release does not support the key.',
@@ -100,7 +99,6 @@ export const SETTING_RULES: readonly Rule[] = [
     },
   }),
   ensembleRule({
-    id: 'E6',
     code: 'config.members-differ',
     level: 'MEDIUM',
     summary: 'A setting that should be the same on all members differs.',
@@ -112,7 +110,6 @@ export const SETTING_RULES: readonly Rule[] = [
     check: allMismatches,
   }),
   memberRule({
-    id: 'E5',
     code: 'config.comment-in-value',
     level: 'MEDIUM',
     summary: 'A trailing comment is read as part of a value.',
@@ -129,7 +126,6 @@ export const SETTING_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'E4',
     code: 'config.wrong-value',
     level: 'MEDIUM',
     summary: 'A value has the wrong type or is outside the reasonable range.',

@@ -20,7 +20,6 @@ const sharedDiskLevel = (logFacts: DirectoryFacts | undefined): Level =>
 
 export const STORAGE_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-D01',
     code: 'config.log-device',
     level: 'LOW',
     summary: 'Transaction logs are not on a dedicated device.',
@@ -59,7 +58,6 @@ export const STORAGE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D02',
     code: 'config.no-autopurge',
     level: 'HIGH',
     summary: 'Old snapshots and logs are never deleted.',
@@ -88,7 +86,6 @@ export const STORAGE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D03',
     code: 'config.retain-count',
     level: 'LOW',
     summary: 'Fewer than three retained snapshots are configured.',
@@ -108,7 +105,6 @@ export const STORAGE_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D04',
     code: 'config.log-directory-moved',
     level: 'HIGH',
     summary: 'Transaction logs are in a directory that the server no longer reads them from.',

@@ -27,7 +27,6 @@ function estimateSyncMs(snapshotBytes: number): number {
 
 export const TIMEOUT_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-T01',
     code: 'config.tick-time',
     level: 'MEDIUM',
     summary: 'tickTime is unusually short or long.',
@@ -48,7 +47,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-T02',
     code: 'config.init-too-short',
     level: 'HIGH',
     summary: 'initLimit is too short for followers to sync.',
@@ -74,7 +72,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-T03',
     code: 'config.init-below-sync',
     level: 'LOW',
     summary: 'initLimit is below syncLimit.',
@@ -95,7 +92,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-T04',
     code: 'config.sync-too-short',
     level: 'HIGH',
     summary: 'Followers are dropped after short pauses.',
@@ -116,7 +112,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-T05',
     code: 'config.sync-too-long',
     level: 'MEDIUM',
     summary: 'A dead follower or leader is detected late.',
@@ -136,7 +131,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-T07',
     code: 'config.session-timeout-short',
     level: 'LOW',
     summary: 'Sessions can expire after one missed ping.',
@@ -169,7 +163,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     },
   }),
   ensembleRule({
-    id: 'L-T08',
     code: 'config.tick-differs',
     level: 'MEDIUM',
     summary: 'tickTime differs between members.',
@@ -180,7 +173,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     check: ({ members, release }) => findMismatches(members, 'tickTime', release),
   }),
   memberRule({
-    id: 'L-T09',
     code: 'config.init-without-connect-limit',
     level: 'LOW',
     summary: 'An unreachable leader is detected late.',
@@ -201,7 +193,6 @@ export const TIMEOUT_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-T10',
     code: 'config.epoch-wait',
     level: 'LOW',
     summary: 'A new leader in a remote domain can wait a long time for a quorum.',

@@ -65,7 +65,6 @@ function incompleteQuorumTls(member: Member, release: Release): readonly MemberI
 
 export const TLS_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-X07',
     code: 'config.quorum-open',
     level: 'HIGH',
     summary: 'Unauthenticated servers can join the quorum.',
@@ -89,7 +88,6 @@ export const TLS_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X08',
     code: 'config.tls-incomplete',
     level: 'HIGH',
     summary: 'TLS is enabled, but its configuration is incomplete.',
@@ -100,7 +98,6 @@ export const TLS_RULES: readonly Rule[] = [
     check: (member, { release }) => [...incompleteClientTls(member, release), ...incompleteQuorumTls(member, release)],
   }),
   memberRule({
-    id: 'L-X09',
     code: 'config.tls-half-migrated',
     level: 'MEDIUM',
     summary: 'The migration to quorum TLS is incomplete.',
@@ -127,7 +124,6 @@ export const TLS_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X10',
     code: 'config.hostname-verification',
     level: 'MEDIUM',
     summary: 'The host name in certificates is not checked.',
@@ -150,7 +146,6 @@ export const TLS_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X11',
     code: 'config.inline-password',
     level: 'LOW',
     summary: 'The configuration file contains a password.',
@@ -168,7 +163,6 @@ export const TLS_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-X12',
     code: 'config.close-socket',
     level: 'LOW',
     summary: 'Closing TLS connections can block pings.',

@@ -27,7 +27,6 @@ function neededSpace(
 
 export const TRANSACTION_LOG_RULES: readonly Rule[] = [
   memberRule({
-    id: 'L-D05',
     code: 'config.force-sync',
     level: 'ERROR',
     isRisk: true,
@@ -39,7 +38,6 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     check: whenSet('forceSync', 'no', 'acknowledged writes can be lost'),
   }),
   memberRule({
-    id: 'L-D06',
     code: 'config.fsync-threshold',
     level: 'LOW',
     summary: 'Slow disks go unnoticed.',
@@ -66,7 +64,6 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D07',
     code: 'config.small-log-limit',
     level: 'MEDIUM',
     summary: 'Logs are rolled so early that each may hold one transaction.',
@@ -88,7 +85,6 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D08',
     code: 'config.pre-allocation',
     level: 'LOW',
     summary: 'The preallocation size of transaction logs is too small or too large.',
@@ -120,7 +116,6 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D09',
     code: 'config.snap-count',
     level: 'MEDIUM',
     summary: 'Snapshots are taken too often or too rarely.',
@@ -151,7 +146,6 @@ export const TRANSACTION_LOG_RULES: readonly Rule[] = [
     },
   }),
   memberRule({
-    id: 'L-D10',
     code: 'config.free-space',
     level: 'HIGH',
     summary: 'There is not enough free space for snapshots and logs.',

@@ -34,7 +34,6 @@ function* sharedHostIssues({ ensemble }: Member): Iterable<MemberIssue> {
 
 export const VOTER_RULES: readonly Rule[] = [
   membershipRule({
-    id: 'L-E01',
     code: 'config.two-voters',
     level: 'HIGH',
     summary: 'Two voters tolerate no failure.',
@@ -54,7 +53,6 @@ export const VOTER_RULES: readonly Rule[] = [
     },
   }),
   membershipRule({
-    id: 'L-E02',
     code: 'config.even-voters',
     level: 'MEDIUM',
     summary: 'The number of voters is even.',
@@ -74,7 +72,6 @@ export const VOTER_RULES: readonly Rule[] = [
     },
   }),
   membershipRule({
-    id: 'L-E03',
     code: 'config.one-voter',
     level: 'HIGH',
     summary: 'An ensemble of one voter has no redundancy.',
@@ -93,7 +90,6 @@ export const VOTER_RULES: readonly Rule[] = [
     },
   }),
   membershipRule({
-    id: 'L-E04',
     code: 'config.many-voters',
     level: 'LOW',
     summary: 'The ensemble has more than seven voters.',
@@ -112,7 +108,6 @@ export const VOTER_RULES: readonly Rule[] = [
     },
   }),
   membershipRule({
-    id: 'L-E05',
     code: 'config.domain-majority',
     level: 'HIGH',
     summary: 'One failure domain contains a majority of the voters.',
@@ -137,7 +132,6 @@ export const VOTER_RULES: readonly Rule[] = [
     },
   }),
   membershipRule({
-    id: 'L-E06',
     code: 'config.two-domains',
     level: 'HIGH',
     summary: 'Voters are in exactly two failure domains.',

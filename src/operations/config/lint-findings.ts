@@ -104,7 +104,6 @@ function findingOf(rule: Rule, issue: Issue): Finding {
     key: setting?.key ?? key,
     member: id,
     evidence: {
-      rule: rule.id,
       ...(rule.isRisk && { isRisk: true }),
       ...(setting === undefined ? {} : { line: setting.line }),
       ...evidence,

@@ -108,7 +108,7 @@ describe('lint', () => {
     })
   })
 
-  test('levels, severities, rule numbers and lines', { tags: ['slow'], timeout: 120_000 }, async () => {
+  test('levels, severities and lines', { tags: ['slow'], timeout: 120_000 }, async () => {
     write({ 'zoo.cfg': `${STANDALONE}forceSync=no\nmaxClentCnxns=5\nleaderServes=off\n` })
     const { result } = await json<LintResult>('lint', 'zoo.cfg')
     const of = (code: string) => result.findings.find((finding) => finding.code === `config.${code}`)
@@ -116,7 +116,7 @@ describe('lint', () => {
       severity: 'error',
       level: 'ERROR',
       key: 'forceSync',
-      evidence: { rule: 'L-D05', line: 4 },
+      evidence: { line: 4 },
     })
     expect(of('unknown-key')).toMatchObject({
       severity: 'warning',
