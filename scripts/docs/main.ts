@@ -1,11 +1,12 @@
 /*
- * Writes what is read: the tables between marks in docs/, and in dist/ the pages (docs/, with a reference of commands and
- * finding codes), manual pages (man/) and THIRD-PARTY-LICENSES. Run by the build, behind the manifest:
+ * Generates the documentation: the marked tables in docs/, the list of manual pages in package.json, and in dist/ the pages
+ * with a reference of commands and codes, the manual pages and THIRD-PARTY-LICENSES. The build runs it after the manifest:
  *   node scripts/docs/main.ts
  */
 
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { ENVIRONMENT } from '../../src/cli/environment.ts'
 import { EXIT_CODE_TABLE } from '../../src/cli/exit-codes.ts'
 import { SHARED_GROUPS } from '../../src/cli/flag-help.ts'
@@ -21,16 +22,19 @@ import { flagsTable, synonymsList, wordsTable } from './words.ts'
 
 const PAGES = 'dist/docs'
 const REFERENCE = `${PAGES}/reference`
+const MAN = 'dist/man'
 /** What an installation finds under a name of its own. */
 const SECTION_5: Readonly<Record<string, string>> = { inventory: 'zkops.yaml' }
 
 interface Package {
   readonly version: string
   readonly description: string
+  readonly man: readonly string[]
   readonly oclif: { readonly topics: Readonly<Record<string, { readonly description: string }>> }
 }
 
-const { version, description, oclif } = JSON.parse(readFileSync('package.json', 'utf8')) as Package
+const packageJson = JSON.parse(readFileSync('package.json', 'utf8')) as Package
+const { version, description, oclif } = packageJson
 const commands = readCommands('oclif.manifest.json')
 const names = commands.map(({ name }) => name)
 const files = [...new Set(names.map(pageFile))].sort()
@@ -82,8 +86,18 @@ const pages = currentPages.map((page) => {
   const name = SECTION_5[page.name] ?? `zkops-${page.name}`
   return [`${name}.${section}`, manPage(readPage(page), { name, section, version })] as const
 })
-writeFolder('dist/man', new Map([...reference, ...pages]))
+const manualPages = new Map([...reference, ...pages])
+writeFolder(MAN, manualPages)
+listInPackage([...manualPages.keys()])
 writeFileSync('dist/THIRD-PARTY-LICENSES', thirdPartyLicenses('.'))
+
+/** npm ignores `directories.man` when it installs a tarball, and links only the pages that `man` lists. */
+function listInPackage(names: readonly string[]): void {
+  const man = names.map((name) => `${MAN}/${name}`).sort()
+  // A newer package.json makes the build count as outdated.
+  if (isDeepStrictEqual(man, packageJson.man)) return
+  writeFileSync('package.json', `${JSON.stringify({ ...packageJson, man }, null, 2)}\n`)
+}
 
 function rootAbout(): string {
   const topics = files.map((file) => file.slice(0, -'.md'.length)).filter((topic) => topic !== 'zkops')

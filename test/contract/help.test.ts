@@ -95,7 +95,6 @@ test('every topic and help page has a manual page that groff accepts without war
   const topics = new Set(manifestCommands().map(({ words }) => (words.length > 1 ? `zkops-${words[0]}.1` : 'zkops.1')))
   expect(files).toEqual(expect.arrayContaining([...topics, 'zkops-restore.7', 'zkops.yaml.5']))
   expect(files.length).toBe(topics.size + helpPages(ROOT).length)
-  // npm links those that are named one by one, and looks into no directory
   const { man } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { man: readonly string[] }
   expect(man).toEqual(files.map((file) => `dist/man/${file}`))
   const checked = spawnSync('groff', ['-man', '-Tutf8', '-wall', '-z', ...files.map((file) => join(MAN, file))])
