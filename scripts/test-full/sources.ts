@@ -18,11 +18,15 @@ export const READERS: Readonly<Record<string, readonly string[]>> = {
   '.dockerignore': [IMAGE],
   '.github/': [IMAGE, DRAFT],
   'ARCHITECTURE.md': ['test/contract/architecture.test.ts'],
-  'CHANGELOG-ARCHIVE.md': [],
   'CHANGELOG.md': [RELEASE, DRAFT, 'test/contract/interface.test.ts'],
   'CONTRIBUTING.md': [],
   Dockerfile: [IMAGE],
-  'README.md': [...PACKAGING, 'test/contract/documents.server.test.ts', 'test/contract/flag-names.test.ts'],
+  'README.md': [
+    ...PACKAGING,
+    'test/contract/documents.server.test.ts',
+    'test/contract/flag-names.test.ts',
+    'test/e2e/hosts/broken-starts.hosts.test.ts',
+  ],
   'SECURITY.md': [],
 }
 

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { RecordedPage } from '../../helpers/documents/recorded-page.ts'
 import { damageLog } from '../../helpers/hosts/damage.ts'
 import type { LayoutName } from '../../helpers/hosts/deployments/layouts.ts'
 import type { Settings } from '../../helpers/hosts/deployments/model.ts'
@@ -148,6 +149,14 @@ describeInFull('health says no, and a restart is refused', () => {
     // The account may have another uid by now.
     await site.host(1).must(`kill ${pid}`)
     expect(await restartServer(site.host(1), site.layout), 'the restarted server serves').toBe(false)
+  })
+
+  test('as the README shows', async () => {
+    await using site = await deploy({ shape: 'three members' })
+    await site.host(1).must('rm /opt/zookeeper/lib/snappy-java-*.jar')
+    const command = `health ${targetOf(site)}`
+    new RecordedPage('README.md').expectOutput(`zkops ${command}`, (await site.zkops(command)).stdout)
+    await expectNo(site, /snappy/i)
   })
 
   test('after a quorum certificate has expired in an unchanged store', async () => {
