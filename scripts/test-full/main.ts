@@ -1,6 +1,6 @@
 /*
  * The full tier, in parts that resume: npm run test:full -- [--minutes N] [--shard I/N] [--reuse] [--summary] [FILES]
- * CONTRIBUTING.md describes the options and the exit codes.
+ * test/README.md describes the options and the exit codes.
  */
 import { relative } from 'node:path'
 import { parseArgs } from 'node:util'

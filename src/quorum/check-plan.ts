@@ -1,7 +1,10 @@
 /*
  * Checks whether a plan of ensemble changes can fail. Each step is split into its intermediate states (step-states.ts), and
- * each state is tested with every loss of up to `failures` members. ARCHITECTURE.md has the model, and
- * docs/quorum.md its limits.
+ * each state is tested with every loss of up to `failures` members. docs/quorum.md has the limits.
+ *
+ * In the model, each member is up or down, is current or behind, has kept or lost the writes that it acknowledged, and
+ * uses the old or the new membership. Quorums follow QuorumMaj and QuorumHierarchical. A member that restarts counts as
+ * one of the failures.
  *
  * The worst outcome of a step is reported: two leaders (two disjoint quorums), lost writes (a quorum in which no member
  * has what another quorum acknowledged), a change that is never committed, or an outage (no quorum).

@@ -5,6 +5,10 @@
  * lists the servers, services.awk judges the output of `systemctl show`, and installation.sh prints the record.
  * datadir/installation/ parses it for a whole host, and this directory for one server. A container gets container.sh
  * instead, which has no units.
+ *
+ * A unit belongs to the server if its main process is the server, or if its command leads to a launcher with this
+ * zoo.cfg. That includes disabled and generated units, but not one that also runs another program. For a stopped
+ * server, launcher.sh evaluates the launcher. If it cannot, the unit's command and then the usual paths are used.
  */
 import type { Unit } from '../../datadir/installation/record.ts'
 

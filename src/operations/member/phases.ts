@@ -6,6 +6,18 @@
  *   put       after a second rehearsal, if the files have changed since the first
  *   start     if the order of the starts is still safe
  *   verify    that the member serves the data of the others
+ *
+ * Planning builds up its state in this order:
+ *
+ *   request     the member and the user's flags
+ *   job         the command's local planner: repair, undo, seed or init
+ *   copy        the member's files, fetched into a local directory
+ *   env         the means to poll, stop and start the member
+ *   rehearsal   the job applied to the copy: its edits, and the simulated starts before and after
+ *   situation   the rehearsal with the view, the supervisor and the pod
+ *   course      whether the server is stopped, started and verified
+ *   draft       all of these, before the checks
+ *   work        the steps, and the callbacks that check them again while they run
  */
 
 import { interruptedJobNotes } from '../../change/install/interrupted.ts'

@@ -1,6 +1,6 @@
 /*
- * A naive, set-based implementation of the model in ARCHITECTURE.md. It enumerates every subset of members that have the
- * new files or have acknowledged, every member that restarts, and every set of failures.
+ * A naive, set-based implementation of the model in src/quorum/check-plan.ts. It enumerates every subset of members that
+ * have the new files or have acknowledged, every member that restarts, and every set of failures.
  */
 import type { QuorumPlan, Step } from '../../../src/quorum/check-plan.ts'
 import type { Membership } from '../../../src/quorum/quorum.ts'

@@ -18,6 +18,7 @@ import { adviceText } from './start-failures.ts'
 import { withoutVague } from './vague-records.ts'
 
 const HARMLESS: ReadonlySet<string> = new Set(['diagnose.admin-port-in-use', 'diagnose.foreign-protocol'])
+/** zkops and monitors cause these too. */
 const HARMLESS_VARIANTS: ReadonlySet<string | undefined> = new Set(['feature-probe', 'without-login'])
 /** A lag is harmless below this many transactions, and up to this many refused connections in a series. */
 const BRIEF_LAG = { transactions: 1000, refusals: 2 }
