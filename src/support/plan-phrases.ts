@@ -53,7 +53,7 @@ export function nextStepOf(detail: string): string | undefined {
 }
 
 /**
- * The checks after a membership change are labelled POST1, POST2 and so on (docs/reconfig.md). POST7 is that a removed
+ * The checks after a membership change are labelled POST1, POST2 and so on. POST7 is that a removed
  * server has stopped. A detail with this label asks the operator to stop it, so it is always printed.
  */
 export const STOP_REMOVED_LABEL = 'POST7'

@@ -1,4 +1,4 @@
-/* What changes between two releases, in either direction (see docs/roll.md). An error blocks an upgrade. Pure. */
+/* What changes between two releases, in either direction. An error blocks an upgrade. Pure. */
 
 import type { Finding } from '../../support/finding.ts'
 import { isTrue } from '../java/values.ts'

@@ -135,9 +135,10 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
     remedy: 'Correct the setting that the quoted server error names.',
   },
   'refused.running': {
-    summary: 'Another health check of this target is running.',
-    cause: 'That check holds the lock of the state file.',
-    remedy: 'Wait until it ends, and schedule checks further apart.',
+    summary: 'Another health check of this target is running, or --install has found an ensemble.',
+    cause: 'That check holds the lock of the state file. For --install, a server already runs or has data.',
+    remedy:
+      'Wait until the check ends, and schedule checks further apart. To apply a profile to an ensemble, see "zkops help configurations".',
   },
   'refused.hold': {
     summary: 'The pods cannot be held.',

@@ -94,7 +94,7 @@ describeInFull('the Compose guide', () => {
       expect(await runCron(project.operator, 'zkops-backup-engine-shop')).not.toContain('error')
       expect(await operator.type('zkops data repair --member 2', 4)).toMatch(up)
       expect(await operator.type('zkops health -c docker://shop-zk1-1', 1)).toMatch(up)
-      await operator.follow(stepsIn(await example('zkops doctor', '', 1)).slice(0, 1))
+      await operator.follow(stepsIn(await example('zkops diagnose', '', 1)).slice(0, 1))
       expect((await witness.read(2)).lost).toEqual([])
     })
 

@@ -65,7 +65,7 @@ describeInFull.each(Object.entries(LAYOUTS))('a new user of %s', (layout, instal
     expect(zk1.has(`${LOG_DIR}/initialize`)).toBe(false)
 
     // A loaded machine can cause a latency warning.
-    for (const command of [...first('zkops status'), ...first('zkops health'), ...first('zkops doctor')]) {
+    for (const command of [...first('zkops status'), ...first('zkops health'), ...first('zkops diagnose')]) {
       let output = ''
       await until(
         async () => `${command} succeeds: ${output}`,

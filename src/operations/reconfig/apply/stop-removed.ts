@@ -1,7 +1,7 @@
 /*
  * Stops and disables the servers that a membership change has removed, which would otherwise keep serving clients
  * unnoticed. A server is stopped only after the remaining members were verified to work without it. The results carry
- * the label POST7 (docs/reconfig.md).
+ * the label POST7.
  */
 
 import type { ChangeStep, Run } from '../../../change/ensemble/runner.ts'

@@ -1,6 +1,6 @@
 /*
  * PRE5: reconfig is enabled and the session may write /zookeeper/config. A refusal names `reconfig enable`, which
- * sets everything that is missing in one rolling restart. The numbered checks are listed in docs/reconfig.md.
+ * sets everything that is missing in one rolling restart.
  */
 
 import { printedUser } from '../../../config/inventory/credentials.ts'

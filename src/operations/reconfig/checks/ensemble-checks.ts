@@ -1,7 +1,7 @@
 /*
  * The ensemble checks PRE1 to PRE10, evaluated on the observed state before a membership change. A condition that
  * cannot be seen from this machine is reported as not checked and blocks nothing. PRE7 needs the hosts (host-checks.ts).
- * The labels appear in the output, and docs/reconfig.md lists them.
+ * The labels appear in JSON and with --verbose.
  */
 
 import { holderText, isStaleHolder } from '../../../change/ensemble/lock-znode.ts'

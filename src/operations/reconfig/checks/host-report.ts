@@ -1,6 +1,6 @@
 /*
  * Turns the answers of the preflight into the checks of a plan. An answer is "yes", "no" or unknown for one question
- * about a server, and a tolerated "no" is only a warning. PRE7 is the label of the disk check in docs/reconfig.md.
+ * about a server, and a tolerated "no" is only a warning. PRE7 is the label of the disk check.
  */
 
 import {

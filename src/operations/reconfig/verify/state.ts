@@ -1,7 +1,6 @@
 /*
  * Compares the observed members with the committed configuration, without I/O. `down` has the members that were down
- * before the change, whose silence is no failure. `ok: null` means not checked, and docs/reconfig.md lists the POST
- * labels.
+ * before the change, whose silence is no failure. `ok: null` means not checked.
  */
 
 import type { Overview } from '../../../ensemble/overview.ts'

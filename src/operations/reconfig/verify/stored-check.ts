@@ -1,5 +1,5 @@
 /*
- * Verifies that each member has written the committed membership to its files (POST6 in docs/reconfig.md). A server
+ * Verifies that each member has written the committed membership to its files (POST6). A server
  * that cannot write its dynamic file only logs an error, and would start with the old membership.
  */
 

@@ -1,5 +1,5 @@
 /*
- * The checks after a membership change. Their labels POST1 to POST8 appear in the output and in docs/reconfig.md.
+ * The checks after a membership change. Their labels POST1 to POST8 appear in JSON and with --verbose.
  * A check whose subject is not visible from this machine has `ok: null`, which means not checked.
  */
 

@@ -1,4 +1,4 @@
-/* Verifies that the new membership can commit a write (POST2 in docs/reconfig.md). */
+/* Verifies that the new membership can commit a write (POST2). */
 
 import { randomBytes } from 'node:crypto'
 import { OWN_ROOT } from '../../../change/ensemble/own-znodes.ts'
