@@ -16,9 +16,17 @@ const RESERVE_BYTES = 1 << 20
 /** How much may be written to a temporary directory. */
 export const usableBytes = (directory: string): number => fileSystemOf(directory).freeBytes - RESERVE_BYTES
 
-/** The first temporary directory with space for `bytes`, or else the one with the most. Memory is the last resort. */
+const isWritable = (directory: string): boolean => isAccessible(`${directory}/`, constants.W_OK)
+
+/**
+ * TMPDIR if it is set and writable, however little space it has. Otherwise the first temporary directory with space for
+ * `bytes`, or else the one with the most. Memory is the last resort.
+ */
 export function temporaryParent(bytes = 0): string {
-  const isUsable = (path: string): boolean => isAccessible(`${path}/`, constants.W_OK) && usableBytes(path) > 0
+  const { TMPDIR } = process.env
+  if (TMPDIR && isWritable(TMPDIR)) return resolve(TMPDIR)
+
+  const isUsable = (path: string): boolean => isWritable(path) && usableBytes(path) > 0
   const disks = [resolve(tmpdir()), '/var/tmp', '/tmp'].filter(isUsable)
   const fittingDisk = disks.find((path) => usableBytes(path) > bytes)
   if (fittingDisk !== undefined) return fittingDisk

@@ -232,12 +232,12 @@ test.each(['SIGINT', 'SIGKILL'] as const)('no copy remains after %s', async (sig
 
 const canMount = spawnSync('unshare', ['-m', 'true']).status === 0
 
-/** Runs a command with a tmpfs as TMPDIR. The other temporary directories are read-only unless `setup` replaces them. */
+/** Runs a command with a tmpfs in place of /tmp, and no TMPDIR. The other temporary directories are read-only unless `setup` replaces them. */
 function runConfined({ root, tmp }: ExecMember, options: string, setup: string, line: string): Promise<CliResult> {
   const script = `mount --bind ${root} ${root}
     for path in /tmp /var/tmp; do mount --rbind $path $path; mount -o remount,bind,ro $path; done
-    mount -t tmpfs -o ${options} tmpfs ${tmp}; cd ${root}; ${setup}
-    TMPDIR=${tmp} "$@"; status=$?; ls ${tmp} /dev/shm | grep zkops-member >&2; exit $status`
+    mount -t tmpfs -o ${options} tmpfs ${tmp}; cd ${root}; unset TMPDIR; ${setup}
+    TMP=${tmp} "$@"; status=$?; ls ${tmp} /dev/shm | grep zkops-member >&2; exit $status`
   return run('unshare', ['-m', 'sh', '-c', script, 'sh', process.execPath, BIN, ...line.split(' ')])
 }
 
@@ -273,12 +273,29 @@ test.runIf(canMount).each([
   ['smaller than all logs', 'size=2500k', '500k', 0],
   ['read-only', 'ro', '64m', 0],
   ['smaller than one log, like all others', 'size=500k', '500k', 6],
-])('TMPDIR is %s', async (_, options, memory, exitCode) => {
+])('the default temporary directory is %s', async (_, options, memory, exitCode) => {
   using member = memberWithLogs()
   const result = await runConfined(member, options, tmpfs('/dev/shm', memory), 'log dump --member 1')
   expect(result.exitCode, result.stderr).toBe(exitCode)
   expect(txnCount(result.stdout)).toBe(exitCode === 0 ? 40 : 0)
   expect(result.stderr).toMatch(exitCode === 0 ? /^$/ : /no space left on device\n.*Set TMPDIR.*\n$/)
+})
+
+test.runIf(canMount).each([
+  ['a copy from a member', 'log dump --member 1', 6],
+  ['an archive', 'log dump logs.tgz', 3],
+])('%s goes nowhere else if TMPDIR is too small', async (_, line, exitCode) => {
+  using member = memberWithLogs()
+  const setup = `tar czf logs.tgz -C ${member.logDir} .; ${tmpfs('/var/tmp', '50m')}; export TMPDIR=${member.tmp}`
+  const result = await runConfined(member, 'size=500k', setup, line)
+  expect(result).toMatchObject({ exitCode, stderr: expect.stringContaining('Set TMPDIR') })
+})
+
+test.runIf(canMount)('a read-only TMPDIR is passed over', async () => {
+  using member = memberWithLogs()
+  const setup = `${tmpfs('/var/tmp', '50m')}; export TMPDIR=${member.tmp}`
+  const result = await runConfined(member, 'ro', setup, 'log dump --member 1')
+  expect(txnCount(result.stdout), result.stderr).toBe(40)
 })
 
 test.runIf(canMount)('a full TMPDIR is not a fault of the input of snapshot diff', async () => {
