@@ -28,7 +28,7 @@ import {
   readLogHistory,
 } from './read-history.ts'
 import { WatchedRows } from './watched-rows.ts'
-import { type WatchedZnodes, watchZnodes } from './watched-znodes.ts'
+import { WatchedZnodes } from './watched-znodes.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 
 export interface LogHistoryOptions extends ReadLogsOptions {
@@ -125,7 +125,7 @@ class HistoryScan {
     this.options = options
     this.limit = options.limit ?? Number.POSITIVE_INFINITY
     this.joinAudit = joinAudit
-    this.znodes = watchZnodes({ ...options, watched: isWatched })
+    this.znodes = new WatchedZnodes({ ...options, watched: isWatched })
     this.rows = new WatchedRows(pathRows(options.path, options.recursive), this.znodes)
     this.isInWindow = inWindow(options.window)
   }

@@ -38,7 +38,7 @@ export interface RecordLocation {
 const KEPT_BYTES = 64 << 20
 /** The version that every reconfig logs. */
 const RECONFIG_VERSION = -1
-const NOT_COPIED = new Uint8Array()
+const NOT_COPIED = Buffer.alloc(0)
 
 /** A data version that did not increase, which means that the logs contain changes that the servers discarded. */
 export interface VersionRegression {
@@ -46,10 +46,6 @@ export interface VersionRegression {
   readonly zxid: bigint
   readonly from: number
   readonly to: number
-}
-
-export function watchZnodes(options: WatchOptions): WatchedZnodes {
-  return new WatchedZnodes(options)
 }
 
 export class WatchedZnodes {
@@ -150,13 +146,13 @@ export class WatchedZnodes {
     // If the znode is still known, these logs lack the record that deleted it.
     const unrecordedEnd = this.states.drop(path) !== undefined
     const node = this.states.startChange(path)
-    this.setData(node, body.data, 0)
+    const data = this.setData(node, body.data, 0)
     node.acl = this.internAcl(body.acl)
     node.aversion = 0
     node.kind = kindOf(body)
     if (node.kind === 'ephemeral') node.owner = session
     if (body.kind === 'createTTL') node.ttlMs = body.ttlMs
-    const after = stateOf(node)
+    const after = stateOf(node, data)
     this.states.endChange(path, node)
     return { path, change: 'created', node, before: null, after, unrecordedEnd }
   }
@@ -164,16 +160,15 @@ export class WatchedZnodes {
   private remove(path: string, causeOf: (node: KnownZnode) => Cause): Change {
     this.hasSeenCreateOrDelete = true
     const node = this.states.drop(path) ?? new KnownZnode()
-    return { path, change: 'deleted', node, before: stateOf(node), after: null, cause: causeOf(node) }
+    return { path, change: 'deleted', node, before: stateOf(node, dataOf(node)), after: null, cause: causeOf(node) }
   }
 
   private updateData(path: string, data: Uint8Array | null, version: number, zxid: bigint): Change {
     const node = this.states.startChange(path)
     this.noteRegression(path, zxid, node.version, version)
     if (!isNextVersion(node.version, version)) node.forgetContents()
-    const before = dataStateOf(node)
-    this.setData(node, data, version)
-    const after = dataStateOf(node)
+    const before = dataStateOf(node, dataOf(node))
+    const after = dataStateOf(node, this.setData(node, data, version))
     this.states.endChange(path, node)
     return { path, change: 'data', node, before, after }
   }
@@ -200,12 +195,14 @@ export class WatchedZnodes {
     return this.options.watched(path) ? path : undefined
   }
 
-  private setData(node: KnownZnode, data: Uint8Array | null, version: number): void {
+  /** Returns a copy of the data for the event, because the batch's buffer is reused. */
+  private setData(node: KnownZnode, data: Uint8Array | null, version: number): Data {
     node.version = version
     node.dataBytes = data?.length ?? null
-    if (!this.options.data) return
-    // Copy the data, because the batch's buffer is reused.
-    node.data = data && (this.copiesValues ? data.slice() : NOT_COPIED)
+    if (!this.options.data) return undefined
+    const copy = data && (this.copiesValues ? Buffer.from(data) : NOT_COPIED)
+    node.value = copy === null ? null : copy.toString('latin1')
+    return copy
   }
 }
 
@@ -213,6 +210,8 @@ interface Change extends Pick<ZnodeEvent, 'path' | 'change' | 'cause' | 'unrecor
   /** The znode after the change, or before its deletion. */
   readonly node: KnownZnode
 }
+
+type Data = ZnodeState['data']
 
 type CreateBody = TxnBody & { readonly acl: AclList; readonly data: Uint8Array | null }
 
@@ -247,11 +246,15 @@ function eventOf(
   }
 }
 
-function stateOf({ data, dataBytes, version, acl, aversion }: KnownZnode): ZnodeState {
+function dataOf({ value }: KnownZnode): Data {
+  return typeof value === 'string' ? Buffer.from(value, 'latin1') : value
+}
+
+function stateOf({ dataBytes, version, acl, aversion }: KnownZnode, data: Data): ZnodeState {
   return { data, dataBytes, version, acl, aversion }
 }
 
-function dataStateOf({ data, dataBytes, version }: KnownZnode): ZnodeState {
+function dataStateOf({ dataBytes, version }: KnownZnode, data: Data): ZnodeState {
   return { data, dataBytes, version }
 }
 

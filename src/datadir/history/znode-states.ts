@@ -2,12 +2,13 @@
 import type { NodeKind } from '../../formats/snapshot/node.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
 
-/** The memory overhead of one array. */
+/** What keeping one value costs beyond its bytes. */
 const OVERHEAD_BYTES = 128
 
 /** An undefined field is not known. There can be millions of these, so they are changed in place. */
 export class KnownZnode {
-  data: Uint8Array | null | undefined
+  /** The bytes as a Latin-1 string, which is created several times as fast as an array, and is smaller. */
+  value: string | null | undefined
   dataBytes: number | null | undefined
   version: number | undefined
   acl: AclList | undefined
@@ -23,7 +24,7 @@ export class KnownZnode {
 
   /** Keeps only the properties that are fixed for the lifetime of a znode. */
   forgetContents(): void {
-    this.data = undefined
+    this.value = undefined
     this.dataBytes = undefined
     this.version = undefined
     this.acl = undefined
@@ -67,7 +68,7 @@ export class ZnodeStates {
     const { ring } = this
     node.gapCount = this.gapCount
     if (node.owner !== undefined) this.owned.getOrInsertComputed(node.owner, () => new Set()).add(path)
-    if (!node.data) return
+    if (typeof node.value !== 'string') return
     node.older = ring.older
     node.newer = ring
     ring.older.newer = node
@@ -92,13 +93,13 @@ export class ZnodeStates {
       sessionPaths?.delete(path)
       if (sessionPaths?.size === 0) this.owned.delete(node.owner)
     }
-    if (node.data) this.unlink(node)
+    if (typeof node.value === 'string') this.unlink(node)
     if (node.gapCount !== this.gapCount) node.forgetContents()
   }
 
   private evict(node: KnownZnode): void {
     this.unlink(node)
-    node.data = undefined
+    node.value = undefined
     this.evictedCount++
   }
 

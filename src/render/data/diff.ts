@@ -22,16 +22,18 @@ const CONTEXT_SHARE = 1 / 4
 
 /** Compares two known values. Null is a znode's null data, which differs from an empty value. */
 export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, width: number): DiffLine[] {
-  if (before !== null && after !== null && [before, after].every(isBinary)) {
-    return truncateLines(binaryDiff(before, after, width), width)
-  }
-  const jsonBefore = indentedJson(before)
-  const jsonAfter = jsonBefore && indentedJson(after)
+  const textBefore = textOrNull(before)
+  const textAfter = textOrNull(after)
+  const areBinary = before !== null && after !== null && textBefore === null && textAfter === null
+  if (areBinary) return truncateLines(binaryDiff(before, after, width), width)
+
+  const jsonBefore = textAfter === null ? null : indentedJson(textBefore)
+  const jsonAfter = jsonBefore && indentedJson(textAfter)
   // If two JSON values differ only in whitespace, compare their original text.
   const isJsonChange = jsonBefore !== null && jsonAfter !== null && jsonBefore !== jsonAfter
   const lines = isJsonChange
     ? lineDiff(jsonBefore.split('\n'), jsonAfter.split('\n'))
-    : lineDiff(displayLines(before, width), displayLines(after, width))
+    : lineDiff(displayLines(before, textBefore, width), displayLines(after, textAfter, width))
   return truncateLines(trimCommonPrefix(lines, width), width)
 }
 
@@ -51,17 +53,16 @@ export function dataSide(
   width: number,
 ): DiffLine[] {
   if (data === undefined) return []
-  const lines = decoded ?? displayLines(data, width)
+  const lines = decoded ?? displayLines(data, textOrNull(data), width)
   return truncateLines(
     lines.map((text) => ({ sign, text })),
     width,
   )
 }
 
-function displayLines(data: Uint8Array | null, width: number): string[] {
+function displayLines(data: Uint8Array | null, text: string | null, width: number): string[] {
   if (data === null) return ['null']
   if (data.length === 0) return ['""']
-  const text = textOrNull(data)
   if (text === null) return [hexLine(data, 0, width)]
   // Most values are one line, and `split` is slow even then.
   return text.includes('\n') ? text.split('\n') : [text]
@@ -93,15 +94,14 @@ function hexWidth(width: number): number {
   return Math.max(MIN_HEX_WIDTH, width - HEX_FRAME_WIDTH)
 }
 
-const isBinary = (data: Uint8Array): boolean => data.length > MAX_TEXT_BYTES || !isUtf8(data)
-
-function textOrNull(data: Uint8Array): string | null {
-  return isBinary(data) ? null : textOf(data)
+/** Null for binary data and for null data. */
+function textOrNull(data: Uint8Array | null): string | null {
+  const isText = data !== null && data.length <= MAX_TEXT_BYTES && isUtf8(data)
+  return isText ? textOf(data) : null
 }
 
-/** Returns null unless the data is a JSON object or array within the size limits. */
-function indentedJson(data: Uint8Array | null): string | null {
-  const text = data === null ? null : textOrNull(data)
+/** Returns null unless the text is a JSON object or array within the size limits. */
+function indentedJson(text: string | null): string | null {
   if (text === null || !OBJECT_OR_ARRAY_START.test(text)) return null
   const json = parseJson(text, MAX_INDENTED_JSON_LENGTH)
   return json === null ? null : JSON.stringify(json.value, null, 2)

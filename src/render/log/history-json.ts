@@ -7,19 +7,20 @@ import type { HistoryDone, HistoryEvent, HistoryEvents } from '../../datadir/his
 import type { HistoryLogEnd } from '../../datadir/history/read-history.ts'
 import type { ZnodeState } from '../../datadir/history/znode-events.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
+import type { AclList } from '../../formats/txnlog/types.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { CsvOptions } from '../common/csv.ts'
 import { jsonArray } from '../common/json-stream.ts'
-import type { AuditJson, EventJson, HistoryJson, StateJson } from './json-types.ts'
+import type { AclJson, EventJson, HistoryJson, StateJson } from './json-types.ts'
 import { aclJson, type BodyOptions, dataJson, timeText } from './txn-json.ts'
 
 export type HistoryJsonOptions = BodyOptions & CsvOptions
 
 export function eventJson(event: HistoryEvent, options: HistoryJsonOptions): EventJson {
-  const { zxid, timeMs, session, cxid, file, offset, type, inMulti, path, change, kind, owner, ttlMs } = event
+  const { zxid, timeMs, session, cxid, file, offset, type, inMulti, path, change, kind, owner, ttlMs, audited } = event
   const pathBytes = Buffer.from(path)
-  return {
+  const json: EventJson = {
     zxid: hex64(zxid),
     time: timeText(timeMs),
     session: hex64(session),
@@ -31,23 +32,22 @@ export function eventJson(event: HistoryEvent, options: HistoryJsonOptions): Eve
     path,
     change,
     cause: event.cause ?? null,
-    ...(event.withParent ? { withParent: true } : {}),
-    ...(event.unrecordedEnd ? { unrecordedEnd: true } : {}),
+    withParent: event.withParent || undefined,
+    unrecordedEnd: event.unrecordedEnd || undefined,
     kind: kind ?? null,
     owner: owner === undefined ? null : hex64(owner),
-    ...(ttlMs === undefined ? {} : { ttlMs: Number(ttlMs) }),
+    ttlMs: ttlMs === undefined ? undefined : Number(ttlMs),
     version: event.version ?? null,
     before: stateJson(event.before, pathBytes, options),
     after: stateJson(event.after, pathBytes, options),
-    ...auditJson(event),
   }
+  if (audited === undefined) return json
+  const { user, ip, match, ambiguous } = audited
+  return { ...json, user, ip, audit: { match, ambiguous } }
 }
 
-function auditJson({ audited }: HistoryEvent): AuditJson {
-  if (audited === undefined) return {}
-  const { user, ip, match, ambiguous } = audited
-  return { user, ip, audit: { match, ambiguous } }
-}
+/** Events share their ACLs. */
+const jsonByAcl = new WeakMap<NonNullable<AclList>, AclJson>()
 
 /** A null state means that the znode does not exist. An undefined field is unknown, and is left out. */
 function stateJson(state: ZnodeState | null, path: Uint8Array, options: HistoryJsonOptions): StateJson | null {
@@ -57,7 +57,7 @@ function stateJson(state: ZnodeState | null, path: Uint8Array, options: HistoryJ
   // The size of a value can be known even if the value itself is not.
   if (data === undefined && dataBytes !== undefined) json.dataBytes = dataBytes
   if (version !== undefined) json.version = version
-  if (acl !== undefined) json.acl = aclJson(acl)
+  if (acl !== undefined) json.acl = acl && jsonByAcl.getOrInsertComputed(acl, aclJson)
   if (aversion !== undefined) json.aversion = aversion
   return json
 }

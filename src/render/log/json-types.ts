@@ -80,14 +80,14 @@ export type EventJson = ZxidTimeJson &
     /** @description Why the znode was deleted; null for other changes. session-expired: the servers closed the session. */
     cause: NonNullable<HistoryEvent['cause']> | null
     /** @description The znode was deleted in a multi that also deleted its parent. */
-    withParent?: true
+    withParent?: true | undefined
     /** @description The znode was created again without a logged deletion: the logs have a gap, or a server start dropped the znode. */
-    unrecordedEnd?: true
+    unrecordedEnd?: true | undefined
     /** @description Null if the znode was created before these logs. */
     kind: NonNullable<HistoryEvent['kind']> | null
     /** @description The session that owns an ephemeral znode. */
     owner: Hex64 | null
-    ttlMs?: Int
+    ttlMs?: Int | undefined
     /** @description Data version after the change; for a deletion, the last known version. */
     version: Int | null
     /** @description Null if the znode did not exist. */

@@ -73,12 +73,20 @@ export function txnTextForm(textOptions: TxnTextOptions): LineForm {
   }
 }
 
+/** Consecutive transactions usually share their heading, and the same string is quick to compare. */
+let lastDay = { file: '', date: '', head: '' }
+
 /** Returns the comment line for the file and date, and the time of day. */
 export function dayAndClock(file: string, timeMs: bigint): { readonly head: string; readonly clock: string } {
   const time = timeText(timeMs)
-  const date = time === null ? '(no time)' : `${time.slice(0, time.indexOf('T'))} (UTC)`
-  const clock = time === null ? '-'.padEnd(CLOCK_WIDTH) : time.slice(time.indexOf('T') + 1, -1)
-  return { head: `# ${printable(file)}  ${date}\n`, clock }
+  if (time === null) return { head: `# ${printable(file)}  (no time)\n`, clock: '-'.padEnd(CLOCK_WIDTH) }
+
+  const dateLength = time.indexOf('T')
+  const date = time.slice(0, dateLength)
+  if (file !== lastDay.file || date !== lastDay.date) {
+    lastDay = { file, date, head: `# ${printable(file)}  ${date} (UTC)\n` }
+  }
+  return { head: lastDay.head, clock: time.slice(dateLength + 1, -1) }
 }
 
 function opLine(op: SubTxn, indent: number, options: LineOptions): string {

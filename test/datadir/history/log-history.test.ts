@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { watchZnodes } from '../../../src/datadir/history/watched-znodes.ts'
+import { WatchedZnodes } from '../../../src/datadir/history/watched-znodes.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
 import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
@@ -233,7 +233,7 @@ test('does not match longer paths, or the bytes of a path inside data', async ()
 })
 
 test('keeps values only up to the memory limit', () => {
-  const znodes = watchZnodes({ watched: () => true, recursive: true, data: true, keptBytes: 2 * (128 + 5) })
+  const znodes = new WatchedZnodes({ watched: () => true, recursive: true, data: true, keptBytes: 2 * (128 + 5) })
   const place = { file: 'log.1', offset: 16 }
   znodes.apply(create(1n, '/a', '12345'), place)
   znodes.apply(create(2n, '/b', '12345'), place)
