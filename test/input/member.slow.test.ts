@@ -288,7 +288,7 @@ test.runIf(canMount).each([
   using member = memberWithLogs()
   const setup = `tar czf logs.tgz -C ${member.logDir} .; ${tmpfs('/var/tmp', '50m')}; export TMPDIR=${member.tmp}`
   const result = await runConfined(member, 'size=500k', setup, line)
-  expect(result).toMatchObject({ exitCode, stderr: expect.stringContaining('Set TMPDIR') })
+  expect(result).toMatchObject({ exitCode, stderr: expect.stringMatching(/set TMPDIR/i) })
 })
 
 test.runIf(canMount)('a read-only TMPDIR is passed over', async () => {
