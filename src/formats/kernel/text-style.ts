@@ -1,11 +1,11 @@
-/* Passes colours and decoded values to the text format of a kernel; see assembly/text-style.ts. */
+/* Passes colours and decoded values to a kernel; see assembly/text-style.ts. */
 
 import { INT_BYTES } from '../jute/sizes.ts'
 import { instantiate, type WasmMemory } from './webassembly.ts'
 
 export interface TextStyle {
   readonly hasColors: boolean
-  /** The text to show in place of a value, or null to show the value. The arguments are valid only during the call. */
+  /** A decoded value, as JSON unless the format is text; null if there is none. The arguments expire with the call. */
   readonly decodedText?: ((path: Uint8Array, value: Uint8Array) => string | null) | undefined
 }
 

@@ -7,6 +7,7 @@ import { isoSecond, type LineForm, lineWriter, type WriteBytes } from './fast-li
 import { type TxnJsonOptions, txnJson } from './txn-json.ts'
 import { type TxnTextOptions, txnTextForm } from './txn-text.ts'
 import { toolkitRenderer } from './txn-toolkit.ts'
+import { kernelJsonStyle } from './value-text.ts'
 
 const COLUMNS = [
   'file',
@@ -48,6 +49,7 @@ export function txnCsvForm(options: TxnJsonOptions & CsvOptions & { readonly dec
     data: options.data ? 1 : 0,
     second: isoSecond,
     prefix: (file) => `${csvField(file, options)},`,
+    textStyle: kernelJsonStyle,
     line: (batch, row) => csvRow(columns, txnJson(batch, row, options), options),
   }
 }
@@ -66,15 +68,8 @@ export interface DumpRenderer {
 }
 
 export function dumpRenderer(options: DumpRenderOptions, write: WriteBytes): DumpRenderer {
-  // The kernel writes decoded values only as text.
-  const canUseKernel = options.format === 'text' || !options.decoded
   const redacts = options.data && !options.showSecrets
-  const writer = (form: LineForm): DumpRenderer['records'] => {
-    if (canUseKernel) return lineWriter(form, write, redacts)
-    return (batch) => {
-      for (let row = 0; row < batch.count; row++) write(form.line(batch, row))
-    }
-  }
+  const writer = (form: LineForm): DumpRenderer['records'] => lineWriter(form, write, redacts)
   switch (options.format) {
     case 'text':
       return { records: writer(txnTextForm(options)) }
@@ -96,6 +91,7 @@ function jsonLines(options: DumpRenderOptions): LineForm {
     data: options.data ? 1 : 0,
     second: isoSecond,
     prefix: (file) => `{"file":${escapeJsonControls(JSON.stringify(file))},"offset":`,
+    textStyle: kernelJsonStyle,
     line: (batch, row) => plainJsonLine(txnJson(batch, row, options)),
   }
 }

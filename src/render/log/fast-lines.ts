@@ -17,7 +17,7 @@ export interface LineForm {
   prefix?(file: string): string
   /** Returns the heading before the first line of a file or day, or '' if it was already written (text only). */
   head?(batch: DumpBatch, row: number): string
-  /** The colours and the decoder of a batch (text only). */
+  /** The colours and the decoder of a batch. */
   textStyle?(batch: DumpBatch): TextStyle
   /** Formats any row. This is the general form of the kernel's fast path. */
   line(batch: DumpBatch, row: number): string

@@ -11,6 +11,7 @@ import { publicFields } from '../../formats/payload/secrets.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { Text } from '../../formats/txnlog/types.ts'
 import { decodedText } from '../common/decoded-text.ts'
+import { escapeJsonControls } from '../common/json.ts'
 import { isRedacted } from '../common/redaction.ts'
 import { printable, shortened } from '../common/style.ts'
 import type { LineOptions, TxnTextOptions } from './txn-text.ts'
@@ -48,6 +49,18 @@ export function kernelStyle({ style, dataWidth }: TxnTextOptions, decode: Payloa
     hasColors: style.color.level > 0,
     decodedText: decode && ((path, value) => payloadText(decode(path, value), dataWidth)),
   }
+}
+
+/** The same for the formats that show a decoded value as JSON. */
+export function kernelJsonStyle({ decode }: { readonly decode?: PayloadDecoder | undefined }): TextStyle {
+  return {
+    hasColors: false,
+    decodedText: decode && ((path, value) => payloadJson(decode(path, value))),
+  }
+}
+
+function payloadJson(payload: ReturnType<PayloadDecoder>): string | null {
+  return payload && escapeJsonControls(JSON.stringify(payload))
 }
 
 function payloadText(payload: ReturnType<PayloadDecoder>, width: number): string | null {

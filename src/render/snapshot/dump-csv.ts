@@ -67,9 +67,7 @@ export function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): 
     return `node,${leadingFields},${valueFields},${cachedAclFields(batch.acls, aclRef)},${zxids},${times},${versions}${EMPTY_TRAILING_COLUMNS}\r\n`
   }
 
-  const kernelFormat = options.rawCsv ? 'rawCsv' : 'csv'
-  // The kernel writes decoded values only as text. An undefined format leaves every znode to `line`.
-  const format = decoded ? undefined : kernelFormat
+  const format = options.rawCsv ? 'rawCsv' : 'csv'
   const writeNodes = nodeWriter({ ...options, format, acl: cachedAclFields, line }, write)
   write(csvLine(columns))
   return (part) =>

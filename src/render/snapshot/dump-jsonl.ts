@@ -10,10 +10,8 @@ import { nodeAclFields, nodeJson, type SnapshotLine } from './json.ts'
 import { type NodeForm, nodeWriter } from './node-writer.ts'
 
 export function jsonRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
-  // The kernel writes decoded values only as text. An undefined format leaves every znode to `line`.
-  const format = options.decoded ? undefined : 'jsonl'
   const line: NodeForm['line'] = (batch, row) => jsonLine(nodeJson(batch, row, options))
-  const writeNodes = nodeWriter({ ...options, format, acl: nodeAclFields, line }, write)
+  const writeNodes = nodeWriter({ ...options, format: 'jsonl', acl: nodeAclFields, line }, write)
   return (part) =>
     part.kind === 'nodes' ? writeNodes(part) : emitNonZnodeEntries(part, (json) => write(jsonLine(json)))
 }

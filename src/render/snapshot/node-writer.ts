@@ -9,11 +9,10 @@ import { nodeAt } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
 import type { TxnTextOptions } from '../log/txn-text.ts'
-import { kernelStyle } from '../log/value-text.ts'
+import { kernelJsonStyle, kernelStyle } from '../log/value-text.ts'
 
 export interface NodeForm extends TxnTextOptions {
-  /** If undefined, the kernel is bypassed and `line` formats every line. */
-  readonly format: keyof typeof NODE_LINE_FORMAT | undefined
+  readonly format: keyof typeof NODE_LINE_FORMAT
   /** Formats the ACL part of a line. */
   acl(acls: AclTable, ref: bigint): string
   /** Formats any znode. This is the general form of the kernel's fast path. */
@@ -22,28 +21,18 @@ export interface NodeForm extends TxnTextOptions {
 
 /** The kernel formats ordinary znodes directly from their bytes, and `form.line` formats the rest. */
 export function nodeWriter(form: NodeForm, write: WriteBytes): (batch: NodeDumpBatch) => void {
-  const { format } = form
   let isStarted = false
   return (batch) => {
-    const { lines, count } = batch
-    if (format === undefined) {
-      for (let row = 0; row < count; row++) write(form.line(batch, row))
-      return
-    }
-    if (!isStarted) lines.reset()
+    if (!isStarted) batch.lines.reset()
     isStarted = true
-    writeWithKernel(batch, format, form, write)
+    writeWithKernel(batch, form, write)
   }
 }
 
-function writeWithKernel(
-  batch: NodeDumpBatch,
-  format: keyof typeof NODE_LINE_FORMAT,
-  form: NodeForm,
-  write: WriteBytes,
-): void {
+function writeWithKernel(batch: NodeDumpBatch, form: NodeForm, write: WriteBytes): void {
   const { lines, count } = batch
-  const style = kernelStyle(form, batch.decode)
+  const { format } = form
+  const style = format === 'text' ? kernelStyle(form, batch.decode) : kernelJsonStyle(batch)
   // The kernel stops before this row, because it cannot redact.
   let secretRow = form.data && !form.showSecrets ? nextSecretNode(batch, 0) : count
   let row = 0

@@ -12,6 +12,7 @@ const NODES = [
   ...BASE,
   node('/json', { data: '{ "größe": 1 }' }),
   node('/gzip', { data: gzipSync('ä'.repeat(20_000)) }),
+  node('/quotes', { data: gzipSync('"'.repeat(400_000)) }),
   node('/binary', { data: Uint8Array.of(0xff, 1, 2) }),
   node('/ephemeral', { data: null, ephemeralOwner: 0x100004bec300001n }),
   node('/ttl', { data: '', ephemeralOwner: BigInt.asIntN(64, 0xff000000000003e8n) }),
@@ -27,4 +28,13 @@ test.each(['40', '100000'])('with a data width of %s', async (width) => {
   expect(stdout).toContain('\x1b[33mephemeral \x1b[39m /ephemeral')
   expect(stdout).toContain('{"größe":1}')
   expect(stdout).toBe((await zkops(args, { env, ...DECLINING_KERNELS })).stdout)
+})
+
+test.each(['jsonl', 'csv'])('as %s', async (format) => {
+  const file = join(temporaryDirectory(), 'snapshot.1')
+  writeFileSync(file, snapshot(NODES))
+  const args = ['snapshot', 'dump', file, '--decode', '--format', format]
+  const { stdout } = await zkops(args)
+  expect(stdout).toMatch(/kind\W+json\W+value\W+größe/)
+  expect(stdout).toBe((await zkops(args, DECLINING_KERNELS)).stdout)
 })

@@ -39,6 +39,8 @@ const FORMS: readonly Form[] = [
   { format: 'text', data: true, dataWidth: 3 },
   { format: 'text', data: false, dataWidth: 40 },
   { format: 'text', data: true, dataWidth: 40, color: true, decoded: true },
+  { format: 'jsonl', data: true, dataWidth: 0, decoded: true },
+  { format: 'csv', data: true, dataWidth: 0, decoded: true },
 ]
 
 /** What the fast writer prints, and the plain one. */
@@ -198,15 +200,26 @@ describe('unusual records', () => {
     )
   })
 
-  test.each([1, 40, 2_000_000])('decoded values that expand or hold a secret, at width %i', async (dataWidth) => {
-    const values = [gzipSync('ä'.repeat(20_000)), '{ "a": "😀" }', 'a\tb', Uint8Array.of(0, 0, 0, 7), '', null]
-    const txns = values.map((value, i) => create(BigInt(i + 1), '/a', value))
-    txns.push(create(9n, '/config/users/alice', '{"config":{"SCRAM-SHA-256":"salt=hush"}}'))
-    const { fast, plain } = await bothWays(written(txns), { ...FORMS[7]!, dataWidth })
-    expect(fast).toBe(plain)
-    expect(fast).toContain('int32 7')
-    expect(fast).not.toContain('hush')
-  })
+  test.each([...[1, 40, 2_000_000].map((dataWidth) => ({ ...FORMS[7]!, dataWidth })), ...FORMS.slice(8)])(
+    'decoded values that expand or hold a secret, as $format at width $dataWidth',
+    async (form) => {
+      const expanding = ['ä'.repeat(20_000), '"'.repeat(70_000), '"'.repeat(70_000), 'x'.repeat(1_100_000)]
+      const values = [
+        ...expanding.map((value) => gzipSync(value)),
+        '{ "a": "😀" }',
+        'a\tb',
+        Uint8Array.of(0, 0, 0, 7),
+        '',
+        null,
+      ]
+      const txns = values.map((value, i) => create(BigInt(i + 1), '/a', value))
+      txns.push(create(19n, '/config/users/alice', '{"config":{"SCRAM-SHA-256":"salt=hush"}}'))
+      const { fast, plain } = await bothWays(written(txns), form)
+      expect(fast).toBe(plain)
+      expect(fast).toMatch(/int32\W+(value\W+)?7/)
+      expect(fast).not.toContain('hush')
+    },
+  )
 
   test('a record with another date between two records of the same second', async () => {
     const timeMs = 1_763_000_000_000n
@@ -224,7 +237,7 @@ describe('unusual records', () => {
       fc.property(any, fc.bigInt({ min: -(1n << 63n), max: (1n << 63n) - 1n }), async (bodies, timeMs) => {
         const txns = bodies.map(([type, bytes], i) => txn(BigInt(i), type, { kind: 'unknown', bytes }, { timeMs }))
         const file = written(txns)
-        for (const form of [FORMS[0]!, FORMS[2]!, FORMS[4]!, FORMS[7]!]) {
+        for (const form of [FORMS[0]!, FORMS[2]!, FORMS[4]!, ...FORMS.slice(7)]) {
           const { fast, plain } = await bothWays(file, form)
           expect(fast).toBe(plain)
         }

@@ -1,6 +1,6 @@
 /* Fields of CSV (RFC 4180). */
 import { base64 } from './base64'
-import { byte, copy, decimal, moveTo, position, put } from './output'
+import { byte, copy, moveTo, position, put } from './output'
 import { isUtf8 } from './utf8'
 
 /** The seven bytes of "base64:" as a little-endian number. */
@@ -60,17 +60,15 @@ export function csvText(from: u32, to: u32): void {
   moveTo(at + 1)
 }
 
-/** Writes two fields: the value as text or base64 or, without `data`, its size. A negative length means null. */
-export function csvValue(from: u32, length: i32, data: bool): void {
-  if (length >= 0 && data) {
-    if (isUtf8(from, from + length)) csvText(from, from + length)
-    else {
-      put('base64:')
-      base64(from, from + length)
-    }
+/** Writes a value as text or base64. A negative length means null. */
+export function csvValue(from: u32, length: i32): void {
+  if (length < 0) return
+  if (isUtf8(from, from + length)) {
+    csvText(from, from + length)
+    return
   }
-  byte(0x2c)
-  if (length >= 0 && !data) decimal(length)
+  put('base64:')
+  base64(from, from + length)
 }
 
 /** Quotes the JSON written since `start` as a CSV field. Only an empty list has no quotes and stays unchanged. */

@@ -1,8 +1,9 @@
 /* Writes a record as a CSV row. render/log/dump.ts defines the rows, and tests compare the two. */
-import { csvQuoted, csvText, csvValue } from './csv-field'
+import { csvQuoted, csvText } from './csv-field'
 import { BAD_FIELD_LENGTH, fieldsEnd, fieldPosition, int, bytesLeft, long, openFields, skipAcl, skipValue, readLength, skip } from './fields'
 import { aclArray, digestObject, errorNameAt, filePrefix, opsArray, pathsArray } from './jsonl'
 import { byte, copy, decimal, hex, milliseconds, position, put } from './output'
+import { csvValueColumns, decodes } from './text-style'
 import { typeName } from './toolkit'
 import { isUtf8 } from './utf8'
 
@@ -45,8 +46,8 @@ export function csvLine(
 }
 
 /**
- * Writes the columns path, version, ephemeral, ttlMs, parentCversion, timeoutMs, code, name, data, dataBytes, acl,
- * paths, ops and op, and a comma.
+ * Writes the columns path, version, ephemeral, ttlMs, parentCversion, timeoutMs, code, name, data, decoded (on
+ * request), dataBytes, acl, paths, ops and op, and a comma.
  */
 function body(type: i32, data: bool): bool {
   switch (type) {
@@ -59,6 +60,7 @@ function body(type: i32, data: bool): bool {
     case 20:
       if (!path()) return false
       put(',,,,,,,,,,,,,,')
+      skipDecodedColumn()
       return true
     case 5:
     case 16:
@@ -68,6 +70,7 @@ function body(type: i32, data: bool): bool {
     case 14:
     case -11: {
       put(type == 14 ? ',,,,,,,,,,,,' : ',,,,,,,,,,,')
+      skipDecodedColumn()
       const start = position()
       if (!(type == 14 ? opsArray(data) : pathsArray(''))) return false
       csvQuoted(start)
@@ -80,10 +83,15 @@ function body(type: i32, data: bool): bool {
       put(',,,,,')
       if (!number()) return false
       put(',,,,,,,,,')
+      skipDecodedColumn()
       return true
     default:
       return false
   }
+}
+
+function skipDecodedColumn(): void {
+  if (decodes) byte(0x2c)
 }
 
 function number(): bool {
@@ -102,6 +110,7 @@ function path(): bool {
 
 /** The flags follow the ACL in the record but precede it in the row. */
 function createColumns(type: i32, data: bool): bool {
+  const pathAt = fieldPosition()
   if (!path()) return false
   const value = skipValue()
   const acl = skipAcl()
@@ -129,8 +138,8 @@ function createColumns(type: i32, data: bool): bool {
   }
   const resumeAt = fieldPosition()
   put(',,,,')
-  openFields(value, end)
-  content(data)
+  if (!csvValueColumns(pathAt, value, data)) return false
+  byte(0x2c)
   openFields(acl, end)
   const start = position()
   if (!aclArray()) return false
@@ -141,17 +150,14 @@ function createColumns(type: i32, data: bool): bool {
 }
 
 function setDataColumns(data: bool): bool {
+  const pathAt = fieldPosition()
   if (!path()) return false
   byte(0x2c)
   const value = skipValue()
   if (value == 0 || !number()) return false
-  const resumeAt = fieldPosition()
-  const end = fieldsEnd()
   put(',,,,,,,')
-  openFields(value, end)
-  content(data)
-  put(',,,,')
-  openFields(resumeAt, end)
+  if (!csvValueColumns(pathAt, value, data)) return false
+  put(',,,,,')
   return true
 }
 
@@ -163,6 +169,7 @@ function setAclColumns(): bool {
   const resumeAt = fieldPosition()
   const end = fieldsEnd()
   put(',,,,,,,,,')
+  skipDecodedColumn()
   openFields(acl, end)
   const start = position()
   if (!aclArray()) return false
@@ -170,13 +177,6 @@ function setAclColumns(): bool {
   put(',,,,')
   openFields(resumeAt, end)
   return true
-}
-
-/** Writes the data and dataBytes columns, and a comma. */
-function content(data: bool): void {
-  const length = readLength()
-  csvValue(fieldPosition(), length, data)
-  byte(0x2c)
 }
 
 function error(): bool {
@@ -190,5 +190,6 @@ function error(): bool {
   // Copy the JSON name without its quotes, and skip null.
   if (load<u8>(name, 1) == 0x22) copy(name + 2, load<u8>(name) - 2)
   put(',,,,,,,')
+  skipDecodedColumn()
   return true
 }

@@ -7,6 +7,7 @@ import { base64 } from './base64'
 import { BAD_FIELD_LENGTH, fieldsEnd, fieldPosition, int, bytesLeft, long, openFields, readLength, skip } from './fields'
 import { jsonString } from './json-string'
 import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from './output'
+import { jsonDecoded } from './text-style'
 
 /** The prefix of every line of a file: `{"file":"…","offset":`, or the file name in CSV. */
 const PREFIX_BYTES: u32 = 16384
@@ -107,10 +108,10 @@ function body(type: i32, data: bool): bool {
       return path()
     case 5:
       put('"type":"setData"')
-      return path() && value(data) && number(',"version":')
+      return pathAndValue(data) && number(',"version":')
     case 16:
       put('"type":"reconfig"')
-      return path() && value(data) && number(',"version":')
+      return pathAndValue(data) && number(',"version":')
     case 7:
       put('"type":"setACL"')
       return path() && acl() && number(',"version":')
@@ -129,7 +130,7 @@ function body(type: i32, data: bool): bool {
 }
 
 function create(data: bool, type: i32): bool {
-  if (!path() || !value(data) || !acl()) return false
+  if (!pathAndValue(data) || !acl()) return false
   if (type == 1 || type == 15) {
     if (bytesLeft() < 1) return false
     put(load<u8>(fieldPosition()) != 0 ? ',"ephemeral":true' : ',"ephemeral":false')
@@ -162,6 +163,13 @@ function jsonField(): bool {
   skip(length)
   byte(0x22)
   return true
+}
+
+function pathAndValue(data: bool): bool {
+  const pathAt = fieldPosition()
+  if (!path()) return false
+  const valueAt = fieldPosition()
+  return value(data) && (!data || jsonDecoded(pathAt, valueAt))
 }
 
 function value(data: bool): bool {

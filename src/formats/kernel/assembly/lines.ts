@@ -10,6 +10,7 @@ import { setRawCsv } from './csv-field'
 import { jsonLine } from './jsonl'
 import { moveTo, position } from './output'
 import { textLine } from './text'
+import { reserveLine } from './text-style'
 import { toolkitLine } from './toolkit'
 
 /** Why the writer stopped; ../lines.ts has the same list. */
@@ -74,7 +75,7 @@ export function writeLines(
   while (row < count) {
     const record = load<u32>(table + (row << 3))
     const length = load<u32>(table + (row << 3), 4)
-    if (<u64>position() + maxLineBytes(record, length) > <u64>to) {
+    if (!reserveLine(maxLineBytes(record, length), to)) {
       lineStop = FULL
       return row
     }

@@ -8,7 +8,7 @@
 import { jsonString } from '../../../kernel/assembly/json-string'
 import { byte, copy, decimal, hex, moveTo, position, put } from '../../../kernel/assembly/output'
 import { ANY_WIDTH, printable, writeValue } from '../../../kernel/assembly/printable'
-import { int, isTtl, jsonFields, long, typeName } from './lines'
+import { int, isTtl, jsonFields, jsonValue, long, typeName } from './lines'
 
 /** The fields that differ; ../node-pair.ts has the same list. */
 const DATA: u32 = 1
@@ -182,7 +182,8 @@ function stateJson(node: u32, data: bool, acl: u32): bool {
     return true
   }
   const start = position()
-  if (!jsonFields(dataOf(node), statOf(node), data, acl + 4, load<u32>(acl))) return false
+  jsonValue(dataOf(node), statOf(node), data)
+  if (!jsonFields(statOf(node), acl + 4, load<u32>(acl))) return false
   // The brace replaces the comma before the first field.
   store<u8>(start, 0x7b)
   return true

@@ -7,11 +7,22 @@
  * without cached text, which the caller supplies before resuming.
  */
 import { base64 } from '../../../kernel/assembly/base64'
-import { csvText, csvValue, setRawCsv } from '../../../kernel/assembly/csv-field'
+import { csvText, setRawCsv } from '../../../kernel/assembly/csv-field'
 import { jsonString } from '../../../kernel/assembly/json-string'
 import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from '../../../kernel/assembly/output'
 import { ANY_WIDTH, printable } from '../../../kernel/assembly/printable'
-import { CYAN, DIM, END_COLOR, END_DIM, sgr, writeStyledValue, YELLOW } from '../../../kernel/assembly/text-style'
+import {
+  CYAN,
+  csvValueColumns,
+  DIM,
+  END_COLOR,
+  END_DIM,
+  jsonDecoded,
+  reserveLine,
+  sgr,
+  writeStyledValue,
+  YELLOW,
+} from '../../../kernel/assembly/text-style'
 import { isUtf8 } from '../../../kernel/assembly/utf8'
 
 /** Why the writer stopped; ../lines.ts has the same list. */
@@ -92,7 +103,7 @@ export function writeNodes(
     const at = load<u32>(table + row * 24)
     const dataAt = load<u32>(table + row * 24, 4)
     const aclAt = load<u32>(table + row * 24, 8)
-    if (<u64>position() + <u64>(aclAt - at) * 6 + OVERHEAD > <u64>to) {
+    if (!reserveLine(<u64>(aclAt - at) * 6 + OVERHEAD, to)) {
       lineStop = FULL
       return row
     }
@@ -138,15 +149,16 @@ function jsonLine(at: u32, dataAt: u32, stat: u32, data: bool, acl: u32, aclLeng
   if (dataAt == at + 4) byte(0x2f)
   else if (!jsonString(at + 4, dataAt)) return false
   byte(0x22)
-  if (!jsonFields(dataAt, stat, data, acl, aclLength)) return false
+  jsonValue(dataAt, stat, data)
+  if (data && !jsonDecoded(at, dataAt)) return false
+  if (!jsonFields(stat, acl, aclLength)) return false
   byte(0x0a)
   return true
 }
 
-/** The fields after the path, from the comma before them to the closing brace. */
-export function jsonFields(dataAt: u32, stat: u32, data: bool, acl: u32, aclLength: u32): bool {
+/** The fields after the value, from the comma before them to the closing brace. */
+export function jsonFields(stat: u32, acl: u32, aclLength: u32): bool {
   const owner = long(stat + 44)
-  jsonValue(dataAt, stat - 8, data)
   copy(acl, aclLength)
   jsonType(owner)
   put(',"stat":{"czxid":"0x')
@@ -171,7 +183,9 @@ export function jsonFields(dataAt: u32, stat: u32, data: bool, acl: u32, aclLeng
   return true
 }
 
-function jsonValue(dataAt: u32, end: u32, data: bool): void {
+export function jsonValue(dataAt: u32, stat: u32, data: bool): void {
+  // The ACL reference is between the value and the stat.
+  const end = stat - 8
   const length = int(dataAt)
   if (length < 0) {
     put(data ? ',"data":null' : ',"dataBytes":null')
@@ -238,7 +252,7 @@ function csvLine(at: u32, dataAt: u32, stat: u32, data: bool, acl: u32, aclLengt
   byte(0x2c)
   if (isTtl(owner)) decimal(owner & 0xffffffffff)
   byte(0x2c)
-  csvValue(dataAt + 4, int(dataAt), data)
+  if (!csvValueColumns(at, dataAt, data)) return false
   byte(0x2c)
   copy(acl, aclLength)
   csvHex(long(stat))
