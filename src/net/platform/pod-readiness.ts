@@ -19,6 +19,15 @@ const startOf = ({ status }: Pod, container: string): number =>
 export const latestStartMs = (pods: readonly Pod[]): number =>
   Math.max(0, ...pods.flatMap((pod) => pod.spec?.containers?.map(({ name }) => startOf(pod, name)) ?? []))
 
+/** The DNS of a cluster caches the address of a previous pod for 30 seconds. */
+const NEW_POD_MS = 60_000
+
+/** Whether the pod is ending or starting, as in a rolling update, so that its peers may fail to reach it. */
+export function isInTransit(pod: Pod, nowMs: number): boolean {
+  const startMs = latestStartMs([pod])
+  return pod.metadata?.deletionTimestamp !== undefined || startMs === 0 || nowMs - startMs < NEW_POD_MS
+}
+
 /** Whether the probes have had the time to notice a server that serves since `servingSinceMs`. */
 export function isSettled(pod: Pod, servingSinceMs: number, nowMs: number): boolean {
   const ready = conditionOf(pod, 'Ready')

@@ -35,7 +35,7 @@ export function assessmentOf(
   isUnfinished: boolean,
 ): StoredAssessment | undefined {
   const hasFault = answers.some((one) =>
-    one.answer === 'no' ? one.fault !== 'jvm-flags' : 'inputs' in one || 'hasFailed' in one,
+    one.answer === 'no' ? one.fault !== 'jvm-flags' : 'inputs' in one || 'hasFailed' in one || one.question === 'paths',
   )
   if (hasFault || bootTrial?.result === 'failed') return undefined
   const [proof] = answers.flatMap((one) => (one.answer === 'yes' && one.proof) || [])

@@ -83,10 +83,7 @@ export async function nextStartsOf(
     pod: options.pods?.get(member.key)?.start,
     loaded: costly?.replays.get(member.id)?.loaded,
   }))
-  // A rolling update may end a pod between its response and the probe of its ports.
-  const isBeingReplaced = ({ question, server }: Answer): boolean =>
-    question === 'paths' && probedMembers.some(({ id, pod }) => id === server && pod?.revision?.isAutomatic)
-  const sharedAnswers = [...securityAnswers, ...(costly?.answers ?? [])].filter((one) => !isBeingReplaced(one))
+  const sharedAnswers = [...securityAnswers, ...(costly?.answers ?? [])]
 
   function startOf(member: KnownMember): MemberStart {
     const kept = keptOf(member)
@@ -125,10 +122,11 @@ async function examineCostly(
   if (dueMembers.length === 0) return { replays: new Map(), answers: [] }
   const { readReplays, replayAnswers } = await import('../preflight/replay.ts')
   const { pathAnswers } = await import('../preflight/running-paths.ts')
+  const { podsInTransit } = await import('./pods.ts')
   const voters = dueMembers.filter((member) => member.votes && isServing(member))
   const [replays, ofPaths] = await Promise.all([
     readReplays(voters, signal),
-    pathAnswers(members, overview, target, signal),
+    pathAnswers(members, overview, target, signal, () => podsInTransit(overview.members, target, signal)),
   ])
   return {
     replays,

@@ -44,7 +44,8 @@ export function restartSummary(view: HealthView): RestartSummary {
     const [proof = null] = answersOf(member, view).flatMap((one) => (one.answer === 'yes' && one.proof) || [])
     const facts = { member: memberKey(member), pending: pendingOf(member, view) }
     if (cannotRestart(member, view)) return { ...facts, answer: 'no', proof: null }
-    if (isUnexaminedPod(member, view)) return { ...facts, answer: 'unknown', proof: null }
+    const hasUnknownPaths = answersOf(member, view).some(({ question }) => question === 'paths')
+    if (hasUnknownPaths || isUnexaminedPod(member, view)) return { ...facts, answer: 'unknown', proof: null }
     return { ...facts, answer: proof === null ? 'unknown' : 'yes', proof }
   })
   return { members }

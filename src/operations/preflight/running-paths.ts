@@ -6,17 +6,23 @@ import { networkMembers } from '../../ensemble/network/members.ts'
 import type { PathMember } from '../../ensemble/network/model.ts'
 import { BLOCKED_PATH, executorOf, faultsText, probePaths } from '../../ensemble/network/paths.ts'
 import type { Overview } from '../../ensemble/overview.ts'
-import { type Answer, no } from '../../ensemble/preflight/answer.ts'
+import { type Answer, no, unknown } from '../../ensemble/preflight/answer.ts'
 import { hasEnsembleState } from '../../ensemble/votes.ts'
 import { bytesOf } from '../../hosts/survey/next-start.ts'
 import type { PreflightMember } from './preflight.ts'
 
-/** Returns the faults, each for the member that no peer reaches, or else for the one that fails to connect. */
+const IN_TRANSIT = 'a probe failed, but its pod may be ending or starting'
+
+/**
+ * Returns the faults, each for the member that no peer reaches, or else for the one that fails to connect. After a failed
+ * probe, `findInTransit` gives the members that may have been replaced since their response. Their paths are unknown.
+ */
 export async function pathAnswers(
   members: readonly PreflightMember[],
   overview: Overview,
   target: Target,
   signal: AbortSignal,
+  findInTransit: () => Promise<readonly number[]>,
 ): Promise<readonly Answer[]> {
   const serving = members.filter(({ observed, answer }) => hasEnsembleState(observed) && answer?.state !== 'looking')
   const listed = networkMembers({ ...overview, membership: null }, target)
@@ -40,12 +46,18 @@ export async function pathAnswers(
   })
   if (pathMembers.length === 0) return []
 
-  const { faults } = await probePaths(pathMembers, { needs: (_, to) => to.votes, timeoutMs: target.timeoutMs, signal })
+  const report = await probePaths(pathMembers, { needs: (_, to) => to.votes, timeoutMs: target.timeoutMs, signal })
+  if (report.faults.length === 0) return []
+  const failedEnds = report.faults.flatMap(({ from, to }) => [from, to])
+  const inTransit = (await findInTransit()).filter((id) => failedEnds.includes(id))
+  const faults = report.faults.filter(({ from, to }) => !inTransit.includes(from) && !inTransit.includes(to))
+
   const isCutOff = (id: number): boolean =>
     serving.every((peer) => peer.id === id || faults.some(({ from, to }) => from === peer.id && to === id))
-  return [...Map.groupBy(faults, ({ from, to }) => (isCutOff(to) ? to : from))].map(([server, group]) => ({
-    ...no(BLOCKED_PATH, faultsText(group), 'Check the paths with "zkops health network"'),
-    question: 'paths',
-    server,
-  }))
+  const faultsByServer = Map.groupBy(faults, ({ from, to }) => (isCutOff(to) ? to : from))
+  const remedy = 'Check the paths with "zkops health network"'
+  return [
+    ...[...faultsByServer].map(([server, group]) => ({ ...no(BLOCKED_PATH, faultsText(group), remedy), server })),
+    ...inTransit.map((server) => ({ ...unknown(IN_TRANSIT), server })),
+  ].map((outcome) => ({ ...outcome, question: 'paths' }))
 }

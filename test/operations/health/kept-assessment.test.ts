@@ -30,6 +30,7 @@ test.each([
 test.each([
   { answer: 'no', fault: 'blocked-path' },
   { answer: 'unknown', inputs: ['/a.jar'] },
+  { answer: 'unknown', question: 'paths' },
 ])('%j is not kept', (answer) => {
   expect(assessmentOf(member(), { ...PASSED, answers: [...PASSED.answers, answer] }, false)).toBeUndefined()
 })

@@ -82,9 +82,9 @@ function* doubtIssues(member: ObservedMember, outcome: Extract<Answer, { answer:
   if (inputs !== undefined) {
     const remedy: Remedy = ({ restart }) => `Undo the change, or test it off-peak with "${restart}".`
     yield { member, severity: 'warning', message: warning!, remedy, evidence: { answer: 'unknown', inputs } }
-  } else if (hasFailed || question === 'replay') {
+  } else if (hasFailed || question === 'replay' || question === 'paths') {
     const message = `cannot check whether ${QUESTIONS[question]}: ${why}`
-    const remedy = 'Check the files of this member before it restarts.'
+    const remedy = `Check the ${question === 'paths' ? 'peer ports' : 'files'} of this member before it restarts.`
     yield { member, severity: hasFailed ? 'warning' : 'info', message, remedy }
   }
 }
