@@ -58,6 +58,8 @@ export async function observeFound(foundTarget: FoundTarget, request: FoundOptio
 
   const membership = preferredMembership(observed.membership, request.known)
   const overview = overviewOf({ ...observed, membership })
+  const listedHosts = [...(membership?.servers.values() ?? [])].map(({ addresses }) => addresses[0]?.host ?? '')
+  foundTarget.onHosts?.([...overview.members.map(({ address }) => address.host), ...listedHosts])
   return {
     ...foundTarget,
     name: targetName(target),

@@ -20,6 +20,7 @@ import type { FoundTarget, LazyTarget, LiveOptions, TargetHosts } from '../confi
 import type { CredentialOffer } from '../ensemble/credentials/offer.ts'
 import type { Discovery } from '../ensemble/discovery/model.ts'
 import { type SearchContext, searchContext } from '../ensemble/inventory/search-context.ts'
+import { podAddressOf } from '../net/platform/pod-host.ts'
 import type { Change } from '../support/change.ts'
 import type { ChosenTarget, OnChosen } from '../support/chosen-target.ts'
 import { parseHostAddress } from '../support/host-address.ts'
@@ -46,6 +47,7 @@ export class Resolver {
   #choice: ChosenTarget | undefined
   #listener: OnChosen | undefined
   #member: number | undefined
+  #hosts: readonly string[] = []
   #lastLive: { readonly base: FoundBase['base']; readonly target: FoundTarget['target'] } | undefined
 
   constructor(search?: SearchContext, terminalDefault: TerminalDefault = 'login') {
@@ -86,14 +88,18 @@ export class Resolver {
   get access(): Access {
     const { selection } = this
     const knowsOnlyPorts = selection?.source === 'connect' || selection?.source === 'config'
-    const widerAddress = knowsOnlyPorts ? selection.address : this.#choice?.widerAddress
-    return { lacksRoot: this.#choice?.lacksRoot ?? false, widerAddress }
+    const hostAddress = knowsOnlyPorts ? selection.address : this.#choice?.widerAddress
+    const lacksHosts = hostAddress !== undefined || selection?.servers.some(({ exec }) => exec === null)
+    // ssh reaches neither a pod nor its Service.
+    const podAddress = lacksHosts ? this.#hosts.map(podAddressOf).find(Boolean) : undefined
+    return { lacksRoot: this.#choice?.lacksRoot ?? false, widerAddress: podAddress ?? hostAddress }
   }
 
   /** Takes the flags of a command. `listener` gets each server that a search chooses, and may throw to reject it. */
   begin(selector: Selector, listener?: OnChosen): void {
     this.#named = namedSelection(selector)
     this.#listener = listener
+    this.#hosts = []
   }
 
   readonly onChosen: OnChosen = (choice) => {
@@ -125,9 +131,12 @@ export class Resolver {
     const { completeTarget, withVariables } = await import('./complete.ts')
     const options = withVariables(await this.#read(typedOptions), typedOptions, this.search)
     const foundBase = await this.#choose(options)
-    const found = await once(this.#targets, JSON.stringify(options), () =>
-      completeTarget(foundBase, options, this.search, this.#terminalDefault),
-    )
+    const found = await once(this.#targets, JSON.stringify(options), async () => ({
+      ...(await completeTarget(foundBase, options, this.search, this.#terminalDefault)),
+      onHosts: (hosts) => {
+        this.#hosts = hosts
+      },
+    }))
     this.#lastLive = { base: foundBase.base, target: found.target }
     return found
   }

@@ -2,7 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { completeText } from '../../src/cli/advice/complete.ts'
 import { otherHostsText, otherMembersText } from '../../src/cli/advice/other-members.ts'
+import { NEEDS_HOSTS } from '../../src/support/advice.ts'
 import { findDefaultInput, findTargetInput } from '../../src/target/default-input.ts'
 import { describeTarget } from '../../src/target/describe.ts'
 import { Resolver } from '../../src/target/resolver.ts'
@@ -173,4 +175,18 @@ test('the saved entry is the one that the target was resolved from', async () =>
   await resolver.base({})
   writeFileSync(file, inventoryOf(['other']))
   expect((await resolver.saved({}))?.base.servers.map(({ host }) => host)).toEqual(['zk1', 'zk2', 'zk3'])
+})
+
+test.each([
+  ['a Service', { connect: 'zk:2181' }, 'zk-0.zk-headless', 'kubectl://zk-0'],
+  ['an inventory without exec', {}, 'zk-0.zk-headless.prod.svc', 'kubectl://prod/zk-0'],
+  ['a machine', { connect: 'zk:2181' }, 'zk1', 'ssh://zk/clientPort=2181'],
+])('the way to the members of %s follows their host names', async (_, flags, host, address) => {
+  writeFileSync(file, inventoryOf(['zk1']).replace('"exec":"ssh {host}",', ''))
+  const resolver = resolverWith()
+  const found = await resolver.live(flags)
+  found.onHosts(['zk', host])
+  const advice = completeText(NEEDS_HOSTS, { ...RUNS.port, ...resolver.access, selection: resolver.selection })
+  expect(advice).toContain(`--connect ${address} `)
+  expect(advice.includes('--sudo')).toBe(address.startsWith('ssh'))
 })

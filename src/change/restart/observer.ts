@@ -6,6 +6,7 @@ import { observeFound } from '../../ensemble/observe-target.ts'
 import { type Overview, overviewOf } from '../../ensemble/overview.ts'
 import { writeHazard } from '../../ensemble/stop/write-guard.ts'
 import { observeEnsemble } from '../../net/observe/ensemble.ts'
+import { isStatic } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { withOwnLists } from '../../net/observe/roster.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -36,8 +37,8 @@ export async function observerOf(
   const poll = async (readsLists = false) => {
     const options = { ...access, discover: false, signal }
     const observed = await observeEnsemble(memberAddresses, options)
-    const isStatic = first.membership !== null && !first.membership.version
-    const members = readsLists && isStatic ? await withOwnLists(observed.members, options) : observed.members
+    const needsLists = readsLists && first.membership !== null && isStatic(first.membership)
+    const members = needsLists ? await withOwnLists(observed.members, options) : observed.members
     return { ...viewOf(overviewOf({ ...observed, members }), first), allowDifferentLists }
   }
   return { first, poll }

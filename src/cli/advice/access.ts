@@ -5,7 +5,7 @@ import { capitalized } from '../../support/capitalized.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { gainsFromSudo, runsAsRoot } from '../../support/sudo-exec.ts'
 import type { Invocation } from './invocation.ts'
-import { lineThrough, lineWith, namesMember } from './repeat.ts'
+import { isPodAddress, lineThrough, lineWith, namesMember } from './repeat.ts'
 import { maskUserText, replaceOwnWords } from './user-text.ts'
 
 /** A command to run, or else an instruction in lower case. */
@@ -60,6 +60,7 @@ function wayFor(request: string, invocation: Invocation): Way | undefined {
 
 function wayToHosts(invocation: Invocation): Way | undefined {
   const { selection, widerAddress, command, argv } = invocation
+  if (isPodAddress(widerAddress)) return { instruction: `pass --connect ${widerAddress} on a machine with kubectl` }
   if (selection?.inventory !== undefined) {
     const { inventory, servers } = selection
     const hasExec = servers.length > 0 && servers.every(({ exec }) => exec !== null)

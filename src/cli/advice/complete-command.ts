@@ -8,6 +8,7 @@ import { quoted } from '../../support/shell-words.ts'
 import { type Argument, commandText, flagArgument, type PrintedCommand, readArguments } from './find-commands.ts'
 import { type Invocation, typedValue } from './invocation.ts'
 import { withoutCopies } from './member-paths.ts'
+import { isPodAddress } from './repeat.ts'
 import { operandPlaceholder, withRequired } from './required.ts'
 import { type CommandSyntax, syntaxOf } from './syntax.ts'
 
@@ -169,7 +170,8 @@ function flagsThatReach(member: number | undefined, invocation: Invocation): str
 /** The login flags of a selection, with another address. */
 function withAddress(flags: string, address: string): string {
   const logins = readSelection(flags).filter(({ flag }) => !SELECTING_FLAGS.includes(flag) && flag !== 'sudo')
-  return [flagArgument('connect', address), ...logins, flagArgument('sudo')].map(({ text }) => text).join('')
+  const sudo = isPodAddress(address) ? [] : [flagArgument('sudo')]
+  return [flagArgument('connect', address), ...logins, ...sudo].map(({ text }) => text).join('')
 }
 
 /** The shell takes every flag that selects a target or a login. */

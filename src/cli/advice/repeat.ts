@@ -23,13 +23,20 @@ export function lineWith(flags: readonly string[], { command, argv, program }: A
   return redactSecretArguments(line, secretArguments({ argv, environment: {} }))
 }
 
+/** With such an address, --sudo would run kubectl as root. */
+export const isPodAddress = (address = ''): boolean => address.startsWith('kubectl://')
+
 /** The line has no sudo in front, because root has other ssh keys than the user. */
 export function lineThrough(address: string, { command, argv }: Attempt): string {
   const end = endOfFlags(argv)
   const locates = (word: string, i: number): boolean =>
     word === '--sudo' || OTHER_LOCATION.test(word) || ADDRESS_FLAG.test(word) || ADDRESS_FLAG.test(argv[i - 1] ?? '')
   const otherWords = argv.filter((word, i) => i >= end || !locates(word, i))
-  return lineWith(['--connect', address, '--sudo'], { command, argv: otherWords, program: 'zkops' })
+  return lineWith(['--connect', address, ...(isPodAddress(address) ? [] : ['--sudo'])], {
+    command,
+    argv: otherWords,
+    program: 'zkops',
+  })
 }
 
 export const namesMember = (argv: readonly string[]): boolean => argv.some((word) => /^--(member|here)\b/.test(word))

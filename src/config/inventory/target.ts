@@ -80,6 +80,8 @@ export interface FoundTarget {
   readonly target: Target
   /** Findings about the inventory. */
   readonly findings: readonly Finding[]
+  /** Receives the host names of the members once they are known, for the advice of the run. */
+  readonly onHosts?: (hosts: readonly string[]) => void
 }
 
 /** The part of a target that needs no credentials and no client port. */

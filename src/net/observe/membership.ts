@@ -19,6 +19,9 @@ export interface Membership extends Ensemble {
   readonly text: string
 }
 
+/** A list without a version, or with version 0, comes from one server's zoo.cfg, and the others may disagree. */
+export const isStatic = ({ version }: Membership): boolean => !version
+
 /** Parses `key=value` lines. Null if they list no server. */
 export function membershipOf(lines: readonly string[], from: Membership['from']): Membership | null {
   const settings = lines.flatMap((line, i): Setting[] => {

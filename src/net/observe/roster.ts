@@ -9,7 +9,7 @@ import { hasConfigZnode, isReadFailure, readConfig } from './config-reader.ts'
 import { queryDiscoveredMembers } from './discover.ts'
 import { type Identified, identify } from './identify.ts'
 import { observeMember } from './member.ts'
-import type { Membership } from './membership.ts'
+import { isStatic, type Membership } from './membership.ts'
 import { idOf, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
 import { queryAtOwnAddresses } from './own-addresses.ts'
 import { observeWithRelayedAdmin } from './relayed-admin.ts'
@@ -27,9 +27,6 @@ interface MembersByOrigin {
   readonly specifiedMembers: readonly ObservedMember[]
   readonly discoveredMembers: readonly ObservedMember[]
 }
-
-/** A list without a version, or with version 0, comes from one server's zoo.cfg, and the others may disagree. */
-const isStatic = ({ version }: Membership): boolean => !version
 
 export async function rosterFromListed(members: readonly ObservedMember[], options: ObserveOptions): Promise<Roster> {
   const { discover = true } = options

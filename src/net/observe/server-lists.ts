@@ -1,7 +1,7 @@
 /* Compares the server lists that the members of an ensemble report. */
 
 import type { ServerLine } from '../../config/ensemble.ts'
-import { type Membership, peerEntry } from './membership.ts'
+import { isStatic, type Membership, peerEntry } from './membership.ts'
 import type { ObservedMember } from './model.ts'
 
 /**
@@ -50,12 +50,13 @@ export function listGroups(members: readonly ObservedMember[]): readonly ListGro
 
 /**
  * Without reconfig, a server writes its list to /zookeeper/config only when it follows. A leader may therefore show that of
- * an old snapshot, so its list is unknown if it differs from `common`.
+ * an old snapshot, so its list is unknown if it differs from `common`. Rolls must not use this: the leader restarts last,
+ * so its old list may be the only sign of an unfinished change.
  */
 export function withoutDoubtfulList(member: ObservedMember, common: Membership | null): ObservedMember {
   const { answer } = member
   const list = answer?.membership
-  const isStaticZnode = list?.from === 'config-znode' && !list.version
+  const isStaticZnode = list?.from === 'config-znode' && isStatic(list)
   if (answer?.state !== 'leading' || !isStaticZnode || common === null) return member
   return listDifferences(list, common).length === 0 ? member : { ...member, answer: { ...answer, membership: null } }
 }

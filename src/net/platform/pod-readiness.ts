@@ -1,6 +1,6 @@
 /* Decides whether a pod stays unready, and which Services have no ready pod. Pure. */
 
-import type { EndpointSlice, Pod, Probe } from './kubernetes-objects.ts'
+import type { EndpointSlice, Pod, Probe, StatefulSet } from './kubernetes-objects.ts'
 import { conditionOf } from './pod-troubles.ts'
 
 /** The time in which the result of a probe reaches the pod's status and the Services. */
@@ -74,3 +74,7 @@ export function unreadyServices(
 
 export const statefulSetOf = ({ metadata }: Pod): string | undefined =>
   metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet')?.name
+
+/** The position of a pod in its StatefulSet, from 0. */
+export const podIndex = (podName: string, spec: StatefulSet['spec']): number =>
+  Number(/\d+$/.exec(podName)?.[0]) - (spec?.ordinals?.start ?? 0)

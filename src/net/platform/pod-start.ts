@@ -4,7 +4,7 @@ import { getter, type Run } from './ask.ts'
 import type { Container } from './container.ts'
 import type { Pod, StatefulSet } from './kubernetes-objects.ts'
 import { type CheckedNeed, checkNeeds, claimsOf, configurationOf, resourceOf } from './pod-needs.ts'
-import { statefulSetOf } from './pod-readiness.ts'
+import { podIndex, statefulSetOf } from './pod-readiness.ts'
 
 export interface PodStart {
   readonly needs: readonly CheckedNeed[]
@@ -46,8 +46,7 @@ export async function readPodStarts(
 function takesTemplate({ metadata }: Pod, { spec, status }: StatefulSet): boolean {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {}
   if (type === 'OnDelete' || status?.currentRevision === status?.updateRevision) return true
-  const index = Number(/\d+$/.exec(metadata?.name ?? '')?.[0]) - (spec?.ordinals?.start ?? 0)
-  return index >= (rollingUpdate?.partition ?? (status?.currentReplicas ?? 0) - 1)
+  return podIndex(metadata?.name ?? '', spec) >= (rollingUpdate?.partition ?? (status?.currentReplicas ?? 0) - 1)
 }
 
 function newRevision({ metadata }: Pod, { spec, status }: StatefulSet): PodStart['revision'] {

@@ -5,6 +5,7 @@ import type { Container } from './container.ts'
 import { logsCommand } from './container-logs.ts'
 import type { Cause, ContainerStatus, KubeConfig, Pod, StatefulSet, Termination } from './kubernetes-objects.ts'
 import { detailsText, MEMORY_LIMIT_REMEDY, type PlatformState, POD_PERMISSIONS, REPAIR_A_POD, SLEEP } from './model.ts'
+import { podIndex } from './pod-readiness.ts'
 import { conditionOf, type PodTrouble, withWarning } from './pod-troubles.ts'
 
 export const DEFAULT_CONTAINER = 'kubectl.kubernetes.io/default-container'
@@ -218,9 +219,8 @@ export function judgeMissingPod(set: StatefulSet | undefined, container: Contain
     const remedy = `Check the namespace (-n), context (--context) and pod name in exec. To list the pods there, run: ${command('get', 'pods').text}`
     return { state: 'missing', reason: `${subject} does not exist`, remedy }
   }
-  const index = Number(/\d+$/.exec(container.name)?.[0]) - (set?.spec?.ordinals?.start ?? 0)
   const remedy =
-    index < replicas
+    podIndex(container.name, set?.spec) < replicas
       ? `Its events say why it has not created the pod: ${command('describe', 'statefulset', name).text}`
       : 'Scale the StatefulSet to the size of the ensemble.'
   return {

@@ -6,7 +6,6 @@ import { bestStep, type Gap, gapText, leavesUndecided } from './gaps.ts'
 import { type HealthStatus, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
-import { withPodAccess } from './pod-access.ts'
 import type { Rule } from './rule.ts'
 import { namesOf } from './rule.ts'
 import type { HealthView } from './view.ts'
@@ -66,7 +65,7 @@ export function checksOf(
     checks,
     gaps,
     toCheckMore: view.members.some(({ answer }) => answer !== null)
-      ? withPodAccess(bestStep([...gapsOfUnknownRules.values()], gapsOfUnknownRules.get('health.disk-usage')), view)
+      ? bestStep([...gapsOfUnknownRules.values()], gapsOfUnknownRules.get('health.disk-usage'))
       : undefined,
     isUnanswered: (only) => only.length > 0 && (appliedRules.length < rules.length || only.some(isUnchecked)),
   }

@@ -11,7 +11,6 @@ import { bySeverity, type Finding, hasError } from '../../support/finding.ts'
 import { excuseOf } from './excuses.ts'
 import { applicableRules, forKeeper, keeperRemedy } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
-import { withPodAccess } from './pod-access.ts'
 import type { Issue, Rule } from './rule.ts'
 import type { HealthView } from './view.ts'
 
@@ -49,7 +48,7 @@ function findingOf(rule: Rule, issue: Issue, excuse: MaintenanceWindow | undefin
     message: isSilenced ? `${message} (expected: ${excuse.why})` : message,
     ...(member === undefined ? {} : { member: memberKey(member) }),
     evidence: { ...evidence, ...(isSilenced ? { silenced: severity, silencedUntil: excuse.until } : {}) },
-    remedy: withPodAccess(remedyOf(rule, issue, view), view),
+    remedy: remedyOf(rule, issue, view),
   }
 }
 

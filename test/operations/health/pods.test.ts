@@ -5,6 +5,7 @@ import { proven } from '../../../src/ensemble/preflight/proof.ts'
 import { checksOf } from '../../../src/operations/health/checks.ts'
 import { restartSummary } from '../../../src/operations/health/restart-summary.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
+import { GET_HOSTS } from '../../../src/support/advice.ts'
 import { type Replay, recordedReports } from '../../helpers/fixtures/kubernetes.ts'
 import { blocked, type MemberEdit, type RuleCase } from './rule-cases.ts'
 import { findings, limits } from './rule-views.ts'
@@ -97,16 +98,16 @@ test.each([
   expect(found).toMatchObject([{ code: 'health.restart-pending', severity }])
 })
 
-test('without kubectl, pods are not checked, their restart is not proven, and the advice is not ssh', () => {
+test('without kubectl, pods are not checked, and their restart is not proven', () => {
   const members = { 1: { address: { host: 'zk-0.zk-headless' } } }
   const { view, found } = findings({ members, nextStart: { ...proven('unchanged'), question: 'start', server: 1 } })
   const { checks, toCheckMore } = checksOf(view, RULES, limits, found)
   expect(checks.find(({ code }) => code === 'health.pod-unready')!.status).toBe('unknown')
-  expect(toCheckMore).toBe('pass --connect kubectl://zk-0 on a machine with kubectl')
+  expect(toCheckMore).toBe(GET_HOSTS)
   expect(restartSummary(view).members[0]!.answer).toBe('unknown')
 })
 
-test('without kubectl, the remedy for an unreachable pod is its address', () => {
+test('without kubectl, the remedy for an unreachable pod is the access to it', () => {
   const { found } = findings({ members: { 3: { ...blocked, address: { host: 'zk-2.zk-headless' } } } })
-  expect(found.find(({ code }) => code === 'health.member-unreachable')!.remedy).toContain('--connect kubectl://zk-2')
+  expect(found.find(({ code }) => code === 'health.member-unreachable')!.remedy).toContain(GET_HOSTS)
 })

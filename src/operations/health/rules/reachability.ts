@@ -11,6 +11,7 @@ import {
 } from '../../../net/observe/model.ts'
 import { isKnownDown } from '../../../net/platform/model.ts'
 import { podAddressOf } from '../../../net/platform/pod-host.ts'
+import { GET_HOSTS } from '../../../support/advice.ts'
 import { secondsText } from '../../../support/duration.ts'
 import { plural } from '../../../support/plural.ts'
 import { allOf, knownRoles, knownVoters, memberNeed, reports } from '../coverage.ts'
@@ -53,6 +54,7 @@ function networkIssues(overview: Overview): readonly Issue[] {
       const causeByDesign = configuredCause(member)
       const why = causeByDesign ?? member.failures.at(-1)?.message ?? 'no response'
       const routeRemedy = routeFailureOf(member) === undefined ? undefined : BROKEN_ROUTE
+      const podRemedy = podAddressOf(member.address.host) && `To read the state of its pod, ${GET_HOSTS}.`
       const quorumNote = overview.hasQuorum ? ', but the ensemble has a quorum' : ''
       const state = isSynced ? 'the leader counts it as synced' : `its state is unknown${quorumNote}`
       return {
@@ -61,14 +63,9 @@ function networkIssues(overview: Overview): readonly Issue[] {
         member,
         message: memberStateText(memberName(member), `not reachable from here (${why}); ${state}`),
         evidence: { countedByLeader: isSynced, nodeSilent: platform?.isNodeSilent },
-        remedy: platform?.state === 'down' ? OTHER_CONTAINER : (platform?.remedy ?? routeRemedy ?? podRemedy(member)),
+        remedy: platform?.state === 'down' ? OTHER_CONTAINER : (platform?.remedy ?? routeRemedy ?? podRemedy),
       }
     })
-}
-
-function podRemedy({ address }: ObservedMember): string | undefined {
-  const pod = podAddressOf(address.host)
-  return pod && `To read the state of its pod, pass --connect ${pod} on a machine with kubectl.`
 }
 
 /** Why the deployment gives this host no usable address for the member. Undefined if its address should work. */
