@@ -357,8 +357,9 @@ export abstract class ZkopsCommand extends Command {
     this.note(`→ ${printable(offerText(offer, this.invocation))}`, 'error')
   }
 
-  /** Says that the result covers only this host, if an address would reach further members. */
-  protected noteOtherHosts(): void {
+  /** Says that the result covers only this host, if an address would reach further members and the user named none. */
+  protected noteOtherHosts({ connect, member }: SelectingFlags): void {
+    if (connect !== undefined || member !== undefined) return
     this.noteCoverage(otherHostsText(this.invocation))
   }
 

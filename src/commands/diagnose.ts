@@ -108,7 +108,7 @@ export default class Diagnose extends ZkopsCommand {
     })
 
     this.present(result, (completed, style) => diagnoseText(completed, style, flags.all))
-    if (hasOnlyNotes(result)) this.noteOtherHosts()
+    if (hasOnlyNotes(result)) this.noteOtherHosts(options)
     // A warning does not explain why no client is connected.
     const isExplained = result.findings.some(({ severity, past }) => severity === 'error' && !past)
     if (!isExplained) this.noteCoverage(bundle?.furtherCheck)

@@ -90,6 +90,10 @@ export interface Check {
   readonly detail: string
   /** @description What this setup lacks for the check or a part of it. Absent if it was skipped for another reason. */
   readonly gap?: SetupGap
+  /** @description True if the detail of a passed check is worth reading, because it names a limit or a remaining step. */
+  readonly isNotable?: boolean
+  /** @description For a reminder: the step that is specific to this run. */
+  readonly next?: string | undefined
 }
 
 /** The result of applying a plan. */

@@ -40,32 +40,8 @@ export const soleReasonOf = (detail: string): string | undefined => /^[^(]*\(([^
 
 const withoutReasons = (text: string): string => text.replace(/\(.*?\)/g, '')
 
-/**
- * A reminder is a check whose detail begins with the same clause on every run. This suffix adds a step that is specific
- * to the run, such as "; once retired, delete server 3 from zkops.yaml".
- */
-export const nextStepText = (step: string): string => `${CLAUSE_SEPARATOR}${step}`
-
-/** Reads back what `nextStepText` appended: everything after the first clause. */
-export function nextStepOf(detail: string): string | undefined {
-  const [, ...steps] = detail.split(CLAUSE_SEPARATOR)
-  return steps.length === 0 ? undefined : clauseList(steps)
-}
-
-/**
- * The checks after a membership change are labelled POST1, POST2 and so on. POST7 is that a removed
- * server has stopped. A detail with this label asks the operator to stop it, so it is always printed.
- */
-export const STOP_REMOVED_LABEL = 'POST7'
-
 /** Starts the `undo` of a plan that needs none. */
 export const NOTHING_TO_UNDO = 'nothing to undo'
-
-/** The name of the check that reports the state in which a roll has stopped. */
-export const QUORUM_CHECK = 'the ensemble has a quorum'
-
-/** The name of the check that reports an export which the user has not asked for. It is always printed. */
-export const EXPORT_CHECK = 'the writes are exported'
 
 /**
  * Starts the detail of a check that follows from three earlier ones: every member has the new configuration (POST1), a
@@ -87,11 +63,9 @@ export function precheckMessage({ check, detail }: { readonly check: string; rea
   return `${check}: ${detail}`
 }
 
-/** The phrases by which a passed check says that it left something out. Such a check is printed, not only counted. */
+/** The phrases by which a note on passed checks says that one left something out. That check is not counted. */
 export const LIMITS = {
-  notChecked: 'not checked',
   notCompared: 'not compared',
-  notComparable: 'could not be compared',
   notDetectable: 'cannot be detected',
 } as const
 

@@ -2,8 +2,6 @@ import { expect, test } from 'vitest'
 import {
   clauseList,
   clausesOf,
-  nextStepOf,
-  nextStepText,
   PASSED_NOTE,
   reasonText,
   soleReasonOf,
@@ -16,9 +14,7 @@ test('the checks of a note are counted whatever its reasons say', () => {
   expect(clausesOf(PASSED_NOTE + clauseList([`disks ${reasonText(why)}`, 'ports']))).toHaveLength(2)
 })
 
-test.each(['not probed from server 1', 'server 1 was skipped'])('a reason or a step is found after "%s"', (text) => {
+test.each(['not probed from server 1', 'server 1 was skipped'])('a reason is found after "%s"', (text) => {
   expect(soleReasonOf(`${text} ${reasonText('no route')}`)).toBe('no route')
   expect(soleReasonOf(`${text} ${reasonText('no route')} ${reasonText('timeout')}`)).toBeUndefined()
-  expect(nextStepOf(text + nextStepText('edit it; save it'))).toBe('edit it; save it')
-  expect(nextStepOf(text)).toBeUndefined()
 })

@@ -3,13 +3,10 @@
 import type { Invocation } from './invocation.ts'
 import { lineThrough, lineWith } from './repeat.ts'
 
-const NAMES_TARGET = /^-(?:c|-connect|-member)\b/
-
 /** For a command that reads all members through an address, but has read only this host. */
 export function otherHostsText(invocation: Invocation): string | undefined {
-  const { widerAddress, argv, selection } = invocation
-  const isThisHost = selection?.source === 'host' && !argv.some((word) => NAMES_TARGET.test(word))
-  if (widerAddress === undefined || !isThisHost) return undefined
+  const { widerAddress, selection } = invocation
+  if (widerAddress === undefined || selection?.source !== 'host') return undefined
   return `This covers only the member on this host. For all members, run: ${lineThrough(widerAddress, invocation)}`
 }
 

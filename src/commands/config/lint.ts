@@ -90,7 +90,7 @@ export default class ConfigLint extends ZkopsCommand {
         ),
       )
     }
-    this.noteOtherHosts()
+    this.noteOtherHosts(inputFlags)
     process.exitCode = reachesLevel(result.findings, flags['fail-on']) ? ExitCode.Findings : ExitCode.Ok
     // An abandoned DNS lookup would keep the process alive. The output is complete before the callback runs.
     if (hasAbandonedLookups()) setImmediate(() => process.exit())

@@ -57,7 +57,7 @@ export default class DataLs extends ZkopsCommand {
     if (flags.usage) {
       const shownFindings = result.findings.filter(({ severity }) => severity !== 'info' || style.verbose)
       if (!this.jsonEnabled()) this.reportAfterOutput(shownFindings)
-      this.noteOtherHosts()
+      this.noteOtherHosts(typedFlags)
       return { ...result, usage: rows.map(usageSummaryOf) }
     }
     this.print(dataLsText(this.completed(result), style, freeSpace, isTTY ? width : undefined))

@@ -32,3 +32,9 @@ export function checkOwnClientAddress(
     `${kind} address for this server (id = ${id}) in static config file is ${socketAddressText(staticAddress)} is different from ${kind} address found in dynamic file: ${socketAddressText(entryAddress)}`,
   )
 }
+
+export class MissingMyidError extends JavaError {
+  constructor(path: string) {
+    super('IllegalArgumentException', `${path} file is missing`)
+  }
+}

@@ -3,7 +3,7 @@
 import { longMapOrder } from '../java/hash-order.ts'
 import { configError, illegalArgument, javaPath } from '../java/values.ts'
 import { checkGroupWeights, isGrouping, numberAfterDot, readGrouping } from './groups.ts'
-import { readMyId } from './identity.ts'
+import { MissingMyidError, readMyId } from './identity.ts'
 import { requireQuorumLimits } from './membership.ts'
 import { type LineContext, parseServerLine, type ServerSpec } from './server-line.ts'
 import type { ServerView } from './verdict.ts'
@@ -43,7 +43,7 @@ export class OldMembership {
     const dataDir = values.get('dataDir') as string
     const myidFile = myid(dataDir)
     if (myidFile === 'missing' || myidFile === 'hidden') {
-      throw illegalArgument(`${javaPath(`${dataDir}/myid`)} file is missing`)
+      throw new MissingMyidError(javaPath(`${dataDir}/myid`))
     }
     // The id is only validated.
     readMyId(myidFile, dataDir)

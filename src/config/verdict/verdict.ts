@@ -21,7 +21,7 @@ import { illegalArgument, isTrue, JavaError, javaPath } from '../java/values.ts'
 import { UNSET_SERVER_ID } from '../member.ts'
 import { lacksPrometheusPort, NO_PROMETHEUS_PORT } from '../prometheus.ts'
 import type { Release } from '../release.ts'
-import { checkOwnClientAddress, readMyId } from './identity.ts'
+import { checkOwnClientAddress, MissingMyidError, readMyId } from './identity.ts'
 import { isHierarchical, type Pairs, readMembership, readVerifier, requireQuorumLimits } from './membership.ts'
 import { OldMembership } from './old-membership.ts'
 import { pairsInJavaOrder, readDynamicPairs, requireLoaded } from './read-pairs.ts'
@@ -48,6 +48,8 @@ export interface Verdict {
   readonly accepted: boolean
   /** The exception's message, without the wrapper `Error processing <file>`. */
   readonly serverError: string | null
+  /** @description Present if the file is rejected because the member has no myid file. */
+  readonly lacksMyid?: true
 }
 
 export function predictVerdict(path: string, view: ServerView, release: Release): Verdict {
@@ -60,7 +62,11 @@ export function predictVerdict(path: string, view: ServerView, release: Release)
     return { accepted: true, serverError: null }
   } catch (error) {
     if (!(error instanceof JavaError)) throw error
-    return { accepted: false, serverError: error.message }
+    return {
+      accepted: false,
+      serverError: error.message,
+      ...(error instanceof MissingMyidError && { lacksMyid: true }),
+    }
   }
 }
 
@@ -152,7 +158,7 @@ function setupQuorumConfig(
   const isDistributed = !standaloneEnabled || membership.voters > 1
   if (isDistributed) {
     requireQuorumLimits(values)
-    if (id === UNSET_SERVER_ID) throw illegalArgument('myid file is missing')
+    if (id === UNSET_SERVER_ID) throw new MissingMyidError('myid')
   }
   return isDistributed
 }

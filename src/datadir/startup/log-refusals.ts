@@ -16,6 +16,8 @@ export interface Refusal extends Pick<Finding, 'code' | 'file' | 'offset' | 'zxi
   readonly message: string
   /** The last valid zxid before a gap, or before an intact record that makes the start fail. */
   readonly after?: bigint
+  /** The configuration is rejected for a missing myid file. */
+  readonly lacksMyid?: boolean | undefined
 }
 
 export function openFailureRefusal(error: unknown, { file }: NamedLog): Refusal {

@@ -18,7 +18,6 @@ import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import type { TaskContext } from '../../support/progress.ts'
@@ -193,9 +192,9 @@ async function recordStatus(catalog: Catalog, source: Source, timeline: number, 
 
 /** The replay reads the member's files, so nothing in a backup reads what earlier ones have stored. */
 function readBackCheck(objectCount: number, hasOlderObjects: boolean): Check {
-  const limit = hasOlderObjects ? `; older objects were ${LIMITS.notChecked}, and "zkops backup verify" reads them` : ''
+  const limit = hasOlderObjects ? '; older objects were not checked, and "zkops backup verify" reads them' : ''
   const detail = `${plural(objectCount, 'new object')} read back with the same SHA-256${limit}`
-  return { check: 'objects', ok: true, detail }
+  return { check: 'objects', ok: true, detail, isNotable: hasOlderObjects }
 }
 
 function summarizeAdded(objects: readonly (LogEntry | SnapshotEntry)[]): Added {

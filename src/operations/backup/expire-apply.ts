@@ -12,7 +12,6 @@ import { isDiskFull } from '../../datadir/disk-full.ts'
 import { ascending } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import type { TaskContext } from '../../support/progress.ts'
@@ -100,6 +99,6 @@ async function checkKept(catalog: Catalog): Promise<Check> {
   const missingObject = objects.find(({ key }) => !storedKeys.has(key))
   const detail = missingObject
     ? `${missingObject.key} is missing; run "zkops backup verify"`
-    : `the ${plural(objects.length, 'remaining object')} exist; their content was ${LIMITS.notChecked}`
-  return { check: 'retention window', ok: missingObject === undefined, detail }
+    : `the ${plural(objects.length, 'remaining object')} exist; their content was not checked`
+  return { check: 'retention window', ok: missingObject === undefined, detail, isNotable: true }
 }

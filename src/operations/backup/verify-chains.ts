@@ -9,7 +9,6 @@ import { minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { ignoreCodes } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { noProgress, type TaskContext } from '../../support/progress.ts'
 import { findMixture } from './legacy-mixture.ts'
@@ -115,6 +114,7 @@ function summarizeReplays(results: readonly ReplayResult[]): { check: Check; fin
   )
   const hasDigests = results.some(({ proof }) => proof.verdict === 'proved' || proof.checked > 0)
   if (!hasDigests) return { check: chainCheck(null, `${replayedText}, but the data has no digests`), findings }
-  const rest = unprovedResults.length === 0 ? '' : `; ${sum('txns', unprovedResults)} ${LIMITS.notComparable}`
-  return { check: chainCheck(true, `${replayedText}, all ${sum('checked')} compared digests match${rest}`), findings }
+  const rest = unprovedResults.length === 0 ? '' : `; ${sum('txns', unprovedResults)} could not be compared`
+  const check = chainCheck(true, `${replayedText}, all ${sum('checked')} compared digests match${rest}`)
+  return { check: { ...check, isNotable: unprovedResults.length > 0 }, findings }
 }

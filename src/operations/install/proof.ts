@@ -17,7 +17,6 @@ import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { nullUnlessFatal, rethrowIfFatal } from '../../support/errors.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { checkOf } from '../member/verify.ts'
 import { judgeLoaded, type LoadEvidence } from './loaded.ts'
 import { compareServed, readSample, type TreeSample } from './served.ts'
@@ -114,8 +113,8 @@ export function treeCheck(
   const detail = zxid === undefined ? 'it has loaded the earlier files' : `it has loaded the snapshot of ${hex64(zxid)}`
   if (served === undefined) return { check, ok: true, detail }
   const sampleText =
-    served.answer === 'yes' ? 'a sample of its znodes agrees' : `its znodes were ${LIMITS.notCompared}: ${served.why}`
-  return { check, ok: true, detail: `${detail}; ${sampleText}` }
+    served.answer === 'yes' ? 'a sample of its znodes agrees' : `its znodes were not compared: ${served.why}`
+  return { check, ok: true, detail: `${detail}; ${sampleText}`, isNotable: served.answer !== 'yes' }
 }
 
 /** Clients and later commands read /zookeeper/config, which may differ from the list that the server votes with. */

@@ -13,7 +13,6 @@ import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { leaderCheck, OLDER_DATA } from '../../ensemble/start-order-report.ts'
 import { type Applied, type Check, type Plan, type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import { rethrowIfFatal } from '../../support/errors.ts'
-import { EXPORT_CHECK } from '../../support/plan-phrases.ts'
 import { openCopy } from './copy.ts'
 import { leftStoppedCheck, SERVES, stoppedChecks } from './course.ts'
 import { replanRefusal } from './course-refusals.ts'
@@ -72,7 +71,7 @@ export class MemberExecution {
   /** The export is the first step, so a change that stops later reports it too. */
   private exportChecks({ stepsDone }: Applied): readonly Check[] {
     if (this.savedWrites === undefined || stepsDone === 0) return []
-    return [{ check: EXPORT_CHECK, ok: true, detail: this.savedWrites.advice }]
+    return [{ check: 'the writes are exported', ok: true, detail: this.savedWrites.advice, isNotable: true }]
   }
 
   /** Verifies the member after its change, once the starts of others have completed the quorum. */

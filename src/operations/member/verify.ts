@@ -10,7 +10,6 @@ import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'
 import { idOf } from '../../net/observe/model.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { gapField } from '../../support/setup-gaps.ts'
 import { compareMembers } from '../../znodes/members/compare.ts'
 import { checkResultFor } from '../../znodes/members/gate.ts'
@@ -104,11 +103,12 @@ export async function sameDataCheck(id: number | null, view: RollView, { found, 
     return {
       check,
       ok: true,
-      detail: `the readable znodes are equal; those that need a login were ${LIMITS.notCompared}`,
+      detail: 'the readable znodes are equal; those that need a login were not compared',
+      isNotable: true,
     }
   }
   const onlyOthersDiffer = id !== null && differing.length > 0 && !differing.includes(id)
   // A fault of other members does not fail this change. A check named `warning` is printed as a warning.
   if (onlyOthersDiffer) return { check: 'warning', ok: true, detail }
-  return { check, ok: answer === 'yes', detail }
+  return { check, ok: answer === 'yes', detail, isNotable: !comparison.verdict.examined.acls }
 }

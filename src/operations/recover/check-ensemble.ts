@@ -13,7 +13,6 @@ import { parseMembership } from '../../quorum/membership.ts'
 import { hex64, maxOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { type Divergence, findDivergence } from '../ensemble/divergence.ts'
 import { canaryParent, removeParent } from '../health/canary/parent.ts'
@@ -85,8 +84,9 @@ function checkEpochRaised({ members }: Divergence, generated: readonly MemberDir
 
 function checkNoDivergence({ verdict, zxid, aclsCompared }: Divergence): Check {
   const check = 'no divergence'
-  const caveat = aclsCompared ? '' : `; ACLs were ${LIMITS.notCompared}`
-  if (verdict === 'same') return { check, ok: true, detail: `the same data up to ${hex64(zxid!)}${caveat}` }
+  const caveat = aclsCompared ? '' : '; ACLs were not compared'
+  if (verdict === 'same')
+    return { check, ok: true, detail: `the same data up to ${hex64(zxid!)}${caveat}`, isNotable: !aclsCompared }
   if (verdict === 'unknown') {
     return { check, ok: null, detail: 'to compare the znodes, run zkops ensemble divergence --trees' }
   }

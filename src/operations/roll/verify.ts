@@ -9,7 +9,6 @@ import { CUT_OFF, isCutOff } from '../../ensemble/outage.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { RolledMember, RollWork } from './work.ts'
@@ -54,7 +53,7 @@ function leaderCheck(view: RollView): Check {
 
   const leader = view.members.find(({ state }) => state === 'leading')
   const isCounted = votersIn(view).length === 1 || leader?.answer?.metrics.has('synced_followers') === true
-  const uncheckedCountNote = isCounted ? '' : `; its count was ${LIMITS.notChecked}: ${SETUP_GAPS.unreported}`
+  const uncheckedCountNote = isCounted ? '' : `; its count was not checked: ${SETUP_GAPS.unreported}`
   const detail = `server ${view.leaders.join(' and ') || '?'} is the leader${uncheckedCountNote}`
   return { check, ok: view.leaders.length === 1, detail, ...(!isCounted && { gap: 'unreported' }) }
 }

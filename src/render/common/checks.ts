@@ -1,14 +1,7 @@
 /* The text of the checks before and after a change, and the rules for which of them are only counted. */
 
 import type { ChangeResult, Check } from '../../support/change.ts'
-import {
-  EXPORT_CHECK,
-  nextStepOf,
-  QUORUM_CHECK,
-  STOP_REMOVED_LABEL,
-  statesLimit,
-  VERIFIED_EARLIER,
-} from '../../support/plan-phrases.ts'
+import { VERIFIED_EARLIER } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { findingsText } from './findings.ts'
 import { countsText } from './setup-gaps.ts'
@@ -46,10 +39,7 @@ function briefChecksText(checks: readonly Check[], style: Style): string {
 }
 
 /** A reminder begins with the same clause on every run, so only the step that follows it is printed. */
-function reminderText({ detail }: Check): string {
-  const step = nextStepOf(detail)
-  return step === undefined ? '' : `next: ${printable(step)}\n`
-}
+const reminderText = ({ next }: Check): string => (next === undefined ? '' : `next: ${printable(next)}\n`)
 
 /** Prints the results of the checks, then the findings. */
 export function verifiedText(
@@ -60,13 +50,7 @@ export function verifiedText(
 }
 
 /** Whether a check has passed and has nothing more to say. */
-function isOnlyCounted({ check, ok, detail }: Check): boolean {
-  if (ok !== true || check === 'warning' || check === EXPORT_CHECK) return false
-  // This check gives the quorum after a stopped roll.
-  if (check === QUORUM_CHECK) return false
-  const asksToStopServer = detail.includes(STOP_REMOVED_LABEL)
-  return !asksToStopServer && !statesLimit(detail)
-}
+const isOnlyCounted = ({ check, ok, isNotable }: Check): boolean => ok === true && check !== 'warning' && !isNotable
 
 function checkLine({ check, ok, detail }: Check, style: Style): string {
   if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`

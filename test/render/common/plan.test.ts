@@ -111,10 +111,20 @@ test('a verification has no labels and no standing reminder, and names the step 
   const verified = [
     { check: 'POST1 the same configuration', ok: false, detail: 'server 3 does not answer' },
     { check: 'POST4 votes as planned', ok: null, detail: 'reworded (freely)', gap: 'noVotes' as const },
-    { check: 'POST5 one epoch', ok: true, detail: 'fine' },
+    { check: 'POST5 one epoch', ok: true, detail: 'counted, even if it says POST7 or not checked' },
     { check: 'POST6 files on disk', ok: null, detail: `${SETUP_GAPS.noFiles} servers 1, 2`, gap: 'noFiles' as const },
-    { check: 'safe to stop server 4', ok: true, detail: 'verified by POST1 to POST3; it runs (POST7: stop it)' },
-    { check: 'POST8 clients', ok: null, detail: 'update connect strings; once retired, delete server 4 from a.yaml' },
+    {
+      check: 'safe to stop server 4',
+      ok: true,
+      detail: 'verified by POST1 to POST3; it runs (POST7: stop it)',
+      isNotable: true,
+    },
+    {
+      check: 'POST8 clients',
+      ok: null,
+      detail: 'update connect strings; once retired, delete server 4 from a.yaml',
+      next: 'once retired, delete server 4 from a.yaml',
+    },
   ]
   expect(checksText(verified, style).split('\n')).toEqual([
     'FAILED: the same configuration: server 3 does not answer',
@@ -139,6 +149,8 @@ test('the plan of a roll omits what every roll would say', () => {
 })
 
 test('a stopped roll says which members are serving', () => {
-  const verified = [{ check: 'the ensemble has a quorum', ok: true, detail: '2 of 3 members are serving' }]
+  const verified = [
+    { check: 'the ensemble has a quorum', ok: true, detail: '2 of 3 members are serving', isNotable: true },
+  ]
   expect(checksText(verified, style)).toBe('verified: the ensemble has a quorum: 2 of 3 members are serving\n')
 })

@@ -24,6 +24,8 @@ export interface NewFile {
   /** The path relative to --output. */
   readonly name: string
   readonly text: string
+  /** The scheduled job that the file belongs to, by the name of its template. */
+  readonly job?: string | undefined
 }
 
 export interface ConfInputs {

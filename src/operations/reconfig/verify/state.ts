@@ -9,7 +9,7 @@ import { idOf, isSynced, stateOf } from '../../../net/observe/model.ts'
 import { votersOf } from '../../../quorum/quorum.ts'
 import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import type { Check } from '../../../support/change.ts'
-import { LIMITS, reasonText } from '../../../support/plan-phrases.ts'
+import { reasonText } from '../../../support/plan-phrases.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import type { CommittedConfig, EnsembleObservation } from '../observe/observe.ts'
 
@@ -102,7 +102,7 @@ export function votesCheck({ overview }: Settled, { membership }: CommittedConfi
   const unreportedIds = [...membership.servers.keys()].filter((id) => !reporting.some((member) => idOf(member) === id))
   const detail = `confirmed by ${reporting.length} of ${membership.servers.size} members`
   if (unreportedIds.length === 0) return { check, ok: true, detail }
-  const rest = `${LIMITS.notChecked}: ${serverNames(unreportedIds)} ${reasonText(SETUP_GAPS.noAdmin)}`
+  const rest = `not checked: ${serverNames(unreportedIds)} ${reasonText(SETUP_GAPS.noAdmin)}`
   return { check, ok: true, detail: `${detail}; ${rest}`, gap: 'noAdmin' }
 }
 

@@ -13,7 +13,7 @@ import { hex64 } from '../../../support/bigint.ts'
 import type { Check } from '../../../support/change.ts'
 import { clock, pollUntil } from '../../../support/clock.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { nextStepText, STOP_REMOVED_LABEL, VERIFIED_EARLIER } from '../../../support/plan-phrases.ts'
+import { VERIFIED_EARLIER } from '../../../support/plan-phrases.ts'
 import { configOf } from '../observe/member-configs.ts'
 import type { CommittedConfig } from '../observe/observe.ts'
 import type { Sessions } from '../sessions.ts'
@@ -70,6 +70,7 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
     ...requiredChecks.filter(({ ok }) => ok !== true),
     ...furtherChecks.filter(({ ok }) => ok === false),
   ]
+  const next = inventoryReminder(context)
   return [
     ...requiredChecks,
     ...furtherChecks,
@@ -77,7 +78,8 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
     {
       check: 'POST8 clients and monitoring',
       ok: null,
-      detail: `update connect strings and monitoring${inventoryReminder(context)}`,
+      detail: `update connect strings and monitoring${next === undefined ? '' : `; ${next}`}`,
+      next,
     },
   ]
 }
@@ -122,14 +124,14 @@ function inventoryReminder({
   stopping,
   updatesInventory,
   forgetsRemoved,
-}: VerifyContext): string {
+}: VerifyContext): string | undefined {
   const keepsRunning = ({ answer }: ObservedMember): boolean => !stopping && answer !== null
   const retainedMembers = updatesInventory ? removed.filter(keepsRunning) : removed
   const ids = retainedMembers.flatMap(
     (member) => savedServers({ servers }).find(({ id }) => id === idOf(member))?.id ?? [],
   )
-  if (source.kind !== 'inventory' || ids.length === 0 || forgetsRemoved) return ''
-  return nextStepText(`once retired, delete ${serverNames(ids)} from ${source.file}`)
+  if (source.kind !== 'inventory' || ids.length === 0 || forgetsRemoved) return undefined
+  return `once retired, delete ${serverNames(ids)} from ${source.file}`
 }
 
 export const safeToStop = (id: number): string => `safe to stop server ${id}`
@@ -149,7 +151,8 @@ function removedChecks(blockingChecks: readonly Check[], { removed, stopping }: 
     return {
       check,
       ok: true,
-      detail: `${VERIFIED_EARLIER}; ${detailText} (${STOP_REMOVED_LABEL}: stop and disable it)`,
+      detail: `${VERIFIED_EARLIER}; ${detailText} (POST7: stop and disable it)`,
+      isNotable: true,
     }
   })
 }

@@ -104,7 +104,7 @@ function timer(inputs: JobInputs, { args, directory }: Repository): readonly New
       const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
       const values = { id: String(server.member.id), user: userOf(server), ...configOf(server), mounts, repository }
       const unit = `${values.id}/${jobName('zkops-archive', server)}.service`
-      return file(unit, rendered('timer/zkops-archive.service', values))
+      return file(unit, rendered('timer/zkops-archive.service', values), 'zkops-archive')
     }),
   ]
 }

@@ -27,7 +27,7 @@ export function withCheckFlags(file: NewFile, inputs: JobInputs): NewFile {
 
   const credentials = needsCredentials(file, form) ? credentialArgs(inventory, name) : []
   const timeout = inventory.timeoutMs === null ? [] : ['--timeout', `${inventory.timeoutMs}ms`]
-  const thresholds = file.name.includes('/zkops-certs-') ? expiryArgs(inventory) : thresholdArgs(inventory)
+  const thresholds = file.job === 'zkops-certs' ? expiryArgs(inventory) : thresholdArgs(inventory)
   const args = [...credentials, ...timeout, ...thresholds]
   const address = hostAddressArgs(form, inventory)
   // The parameters of an address are safe inside quotes, for both the shell and systemd.

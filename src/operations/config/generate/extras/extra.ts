@@ -86,6 +86,6 @@ export function block(texts: readonly string[]): string {
   return texts.map((text) => text.replace(/\n$/, '')).join('\n')
 }
 
-export function file(name: string, text: string): NewFile {
-  return { name, text }
+export function file(name: string, text: string, job?: string): NewFile {
+  return { name, text, job }
 }

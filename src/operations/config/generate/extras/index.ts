@@ -1,6 +1,6 @@
 import { ZkopsError } from '../../../../support/errors.ts'
 import type { NewFile } from '../files.ts'
-import type { JOB_KINDS } from '../templates.ts'
+import { JOB_KINDS } from '../templates.ts'
 import { type BackupTarget, backupJobs, podBackupJobs } from './backup-jobs.ts'
 import { certificateJobs } from './certificate-jobs.ts'
 import { withCheckFlags } from './check-flags.ts'
@@ -22,13 +22,20 @@ export interface ExtraRequest {
 }
 
 const JOB_GENERATORS: Readonly<Partial<Record<Extra, MakeJobs>>> = { prometheus, nagios, cron, timer }
-const JOB_FILES: Readonly<Record<JobKind, RegExp>> = {
-  backup: /\/zkops-(backup|archive)/,
-  health: /\/zkops-(health|disk|certs)/,
-  purge: /\/zkops-purge/,
+const JOBS: Readonly<Record<JobKind, readonly string[]>> = {
+  backup: [
+    'zkops-backup',
+    'zkops-archive',
+    'zkops-backup-age',
+    'zkops-backup-expire',
+    'zkops-backup-host',
+    'zkops-backup-engine',
+  ],
+  health: ['zkops-health', 'zkops-disk', 'zkops-certs'],
+  purge: ['zkops-purge', 'zkops-purge-engine'],
 }
 
-export const isJobOfKind = ({ name }: NewFile, kind: JobKind): boolean => JOB_FILES[kind].test(name)
+export const isJobOfKind = ({ job }: NewFile, kind: JobKind): boolean => JOBS[kind].some((name) => name === job)
 
 /** Throws `usage` if an extra cannot be generated for these members. */
 export function extraFiles(request: ExtraRequest, inputs: ExtraInputs): readonly NewFile[] {
@@ -56,7 +63,7 @@ export function jobFiles(request: ExtraRequest, inputs: JobInputs): readonly New
     ...certificateJobs(extras, inputs),
     ...(backup === undefined ? [] : backupJobs(extras, inputs, backup)),
   ]
-  const omittedKinds = (Object.keys(JOB_FILES) as JobKind[]).filter((kind) => jobs?.includes(kind) === false)
+  const omittedKinds = JOB_KINDS.filter((kind) => jobs?.includes(kind) === false)
   return files
     .filter((file) => !omittedKinds.some((kind) => isJobOfKind(file, kind)))
     .map((file) => withCheckFlags(file, inputs))

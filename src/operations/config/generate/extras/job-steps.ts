@@ -12,7 +12,7 @@ import { type BackupTarget, repositoryOf } from './backup-jobs.ts'
 import { configOf, type GeneratedMember, userOf } from './extra.ts'
 import { isCronFile, jobsIn, SCRIPT } from './jobs.ts'
 
-/** The ensemble-wide jobs, keyed by file name prefix. */
+/** The ensemble-wide jobs, keyed by template. */
 const PURPOSES: Readonly<Record<string, string>> = {
   'zkops-health': 'the health check on one monitoring host',
   'zkops-certs': 'the daily check of the certificates on one host that reaches the election ports',
@@ -68,11 +68,11 @@ function memberSteps({ id, line }: NewMember, jobs: readonly NewFile[], output: 
 }
 
 function ensembleSteps(jobs: readonly NewFile[], members: readonly NewMember[], output: string): readonly string[] {
-  return Object.entries(PURPOSES).flatMap(([prefix, purpose]) => {
-    const variants = jobs.filter(({ name }) => posix.basename(name).startsWith(`${prefix}-`)).toSorted(cronFirst)
+  return Object.entries(PURPOSES).flatMap(([template, purpose]) => {
+    const variants = jobs.filter(({ job }) => job === template).toSorted(cronFirst)
     const steps = (what: string, host: string): readonly string[] =>
       variants.map((job, i) => installStep([job], what, { output, host, isAlternative: i > 0 }))
-    const peers = prefix === 'zkops-health' ? peersOfThisHost(members) : []
+    const peers = template === 'zkops-health' ? peersOfThisHost(members) : []
     if (peers.length === 0) return steps(purpose, 'localhost')
     return [
       ...steps('the health check on this host', 'localhost'),

@@ -36,7 +36,7 @@ export const prometheus: MakeJobs = (inputs) => {
   return [
     file('prometheus/prometheus.yml', rendered('prometheus/prometheus.yml', { name, targets: block(targets) })),
     file('prometheus/alerts.yml', rendered('prometheus/alerts.yml', alerts)),
-    file(`prometheus/zkops-metrics-${name}`, rendered('prometheus/zkops-metrics', { name, connect })),
+    file(`prometheus/zkops-metrics-${name}`, rendered('prometheus/zkops-metrics', { name, connect }), 'zkops-metrics'),
     file('prometheus/dashboard.json', verbatim('prometheus/dashboard.json')),
   ]
 }

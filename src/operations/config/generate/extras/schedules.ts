@@ -39,13 +39,13 @@ export const timer: MakeJobs = (inputs) => [
 ]
 
 export function ensembleCronJob(template: string, name: string, values: Values): NewFile {
-  return file(`cron/${template}-${name}`, rendered(`cron/${template}`, { name, ...values }))
+  return file(`cron/${template}-${name}`, rendered(`cron/${template}`, { name, ...values }), template)
 }
 
 export function ensembleTimer(template: string, name: string, values: Values): readonly NewFile[] {
   return [
-    file(`timer/${template}-${name}.service`, rendered(`timer/${template}.service`, { name, ...values })),
-    file(`timer/${template}-${name}.timer`, rendered(`timer/${template}.timer`, { name })),
+    file(`timer/${template}-${name}.service`, rendered(`timer/${template}.service`, { name, ...values }), template),
+    file(`timer/${template}-${name}.timer`, rendered(`timer/${template}.timer`, { name }), template),
   ]
 }
 
@@ -55,6 +55,7 @@ export function memberCronJob(template: string, server: GeneratedMember, values:
   return file(
     `${id}/${job}`,
     rendered(`cron/${template}`, { ...values, id, job, user: userOf(server), ...configOf(server) }),
+    template,
   )
 }
 
@@ -68,8 +69,8 @@ function memberTimer(
   const job = jobName(template, server)
   const serviceValues = { ...values, id, user: userOf(server), ...configOf(server) }
   return [
-    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, serviceValues)),
-    file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id, ...schedule })),
+    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, serviceValues), template),
+    file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id, ...schedule }), template),
   ]
 }
 

@@ -50,7 +50,7 @@ export function filesFor(
   }
 
   const ensembleJobs = (job: string, jobInputs: JobInputs): readonly NewFile[] =>
-    jobFiles(request, jobInputs).filter((file) => isEnsembleJob(file) && file.name.includes(`/${job}-`))
+    jobFiles(request, jobInputs).filter((file) => isEnsembleJob(file) && file.job === job)
   const memberJobs = (servers: readonly GeneratedMember[], job: string): readonly NewFile[] =>
     distinctBy(servers, hostOf).flatMap((server) =>
       ensembleJobs(job, inputsOn(server, onMembers(inputs))).map((file) => movedTo(server, file)),

@@ -141,11 +141,11 @@ async function forSetupRefusal(refusal: Refusal, context: RemedyContext): Promis
   }
 }
 
-function forConfigRefusal({ file, message }: Refusal, context: RemedyContext): readonly Proposal[] {
+function forConfigRefusal({ file, lacksMyid }: Refusal, context: RemedyContext): readonly Proposal[] {
   const { start, serverPaths } = context
   if (file === myidFile(serverPaths.dataDir)) return myidProposals(context)
   // Without its data too, the member needs a resync, and an id alone would let it start empty.
-  const lacksOnlyId = message.includes('myid file is missing') && start.logs.length > 0
+  const lacksOnlyId = lacksMyid && start.logs.length > 0
   const idProposals = lacksOnlyId ? myidProposals(context) : []
   if (idProposals.length > 0) return idProposals
   const command = `zkops config lint ${quoted(serverPaths.config?.member.file ?? serverPaths.dir)} --check-files`

@@ -31,8 +31,8 @@ export async function configRefusal(
   if (layout.config.status === 'given') {
     const verdictsByConfig = await allVerdicts([asServerUser(config, user)], [release], signal)
     const [verdicts] = verdictsByConfig.values()
-    const { accepted, serverError } = verdicts!.get(release.name)!
-    if (!accepted) return { ...fault, message: serverError ?? 'Invalid config, exiting abnormally' }
+    const { accepted, serverError, lacksMyid } = verdicts!.get(release.name)!
+    if (!accepted) return { ...fault, message: serverError ?? 'Invalid config, exiting abnormally', lacksMyid }
   } else if (member.ensemble.servers.size === 0) {
     return null
   }
