@@ -22,9 +22,25 @@ export async function withDefaultInput<Flags extends SelectingFlags>(
 ): Promise<Flags> {
   if ([flags.member, flags.config, flags['log-dir'], ...paths].some((value) => value !== undefined)) return flags
   const { findDefaultInput } = await import('../target/default-input.ts')
-  const input = await findDefaultInput(selectorOf(flags), need, targets)
-  targets.selectMember(input.member)
-  return { ...flags, ...input }
+  return { ...flags, ...flagsFor(await findDefaultInput(selectorOf(flags), need, targets), targets) }
+}
+
+/** The flags that stand for an input. It also tells the resolver which member that is. */
+function flagsFor(input: DefaultInput, targets: Resolver): Selector & { member?: number; config?: string } {
+  targets.selectMember(input.kind === 'member' ? input.id : undefined)
+  switch (input.kind) {
+    case 'none':
+      return {}
+    case 'all-members':
+      return input.selector
+    case 'member':
+      return input.connect === undefined ? { member: input.id } : { member: input.id, connect: input.connect }
+    case 'files': {
+      const { kind: _, ...files } = input
+      // The files replace any --connect that has led to them.
+      return { ...files, connect: undefined }
+    }
+  }
 }
 
 /** All members of the ensemble whose files a reader reads. Empty for passed files, and if the ensemble is unknown. */
@@ -42,7 +58,7 @@ export function defaultSource(flags: Selector, targets: Resolver) {
   const files = async () => {
     const { findDefaultInput } = await import('../target/default-input.ts')
     const input = await findDefaultInput(selector, { inPlace: true, members: 'first' }, targets)
-    return filesOf({ ...selector, ...input }, targets)
+    return filesOf(input, selector, targets)
   }
   return { ...selector, files }
 }
@@ -52,7 +68,7 @@ export function treeEnsemble(options: Parameters<Resolver['listed']>[0], targets
   const selector = selectorOf(options)
   const files = async () => {
     const { findTargetInput } = await import('../target/default-input.ts')
-    return filesOf({ ...selector, ...(await findTargetInput(options, targets)) }, targets)
+    return filesOf(await findTargetInput(options, targets), selector, targets)
   }
   const isNamed = options.ensemble !== undefined || options.inventory !== undefined
   return { isNamed, listed: () => targets.listed(options), files }
@@ -72,7 +88,7 @@ export function defaultAddress({ search: { environment } }: Resolver): string {
   throw new ZkopsError('usage', 'missing one of ADDRESS, --config or --connect', { missing: 'argument' })
 }
 
-function filesOf({ config, member, ...selector }: DefaultInput, targets: Resolver) {
-  targets.selectMember(member)
+function filesOf(input: DefaultInput, typedSelector: Selector, targets: Resolver) {
+  const { config, member, ...selector } = { ...typedSelector, ...flagsFor(input, targets) }
   return { config, member: member === undefined ? undefined : { target: targets.lazy(selector), ids: [member] } }
 }

@@ -15,18 +15,24 @@ import { controlOf } from '../support/owner/control.ts'
 import type { Resolver } from './resolver.ts'
 import { selectTargetSource } from './select.ts'
 
-/** The flags that stand for the default input. */
-export type DefaultInput = Selector & { readonly member?: number; readonly config?: string } & ServerUid & HostServer
+export type DefaultInput =
+  | { readonly kind: 'none' }
+  | FilesInPlace
+  /** `connect` is set if the id alone would not select the member. */
+  | { readonly kind: 'member'; readonly id: number; readonly connect?: string | undefined }
+  | { readonly kind: 'all-members'; readonly selector: Selector }
 
-interface HostServer {
-  /** `config` is that of a process or a service, which a change without a path finds too, and stops. */
-  readonly isHostServer?: boolean | undefined
-}
-
-interface ServerUid {
+/** The files of this host's server. */
+interface FilesInPlace {
+  readonly kind: 'files'
+  readonly config: string
   /** The user, other than root, whose process or home directory has supplied `config`. */
-  readonly serverUid?: number | undefined
+  readonly serverUid: number | undefined
+  /** `config` is that of a process or a service, which a change without a path finds too, and stops. */
+  readonly isHostServer: boolean
 }
+
+const NO_INPUT = { kind: 'none' } as const
 
 export interface InputNeed {
   /** This host's files are read in place if that is possible. Otherwise its server is a member, which zkops can stop. */
@@ -39,32 +45,26 @@ export interface InputNeed {
   readonly takesAll?: boolean
 }
 
-/**
- * Returns the flags that select the default input: `config` to read files in place, or else `member`, or `ensemble` for
- * all members. Empty if there is no default. Throws `usage`, `input.*` and `server.refused`.
- */
+/** Throws `usage`, `input.*` and `server.refused`. */
 export async function findDefaultInput(selector: Selector, need: InputNeed, targets: Resolver): Promise<DefaultInput> {
   const { environment } = targets.search
   const selection = selectTargetSource(selector, environment)
   if (selection.kind === 'host') return addressedInput(selection.address, selector, need, targets)
-  if (selection.kind !== 'ensemble') return {}
+  if (selection.kind !== 'ensemble') return NO_INPUT
+  const findListedTarget = async () => (need.members === 'none' ? undefined : targets.listed(selector))
 
   // The files of this host come before an inventory that was only found, which may describe another ensemble.
   const isNamed = selection.name !== null || selector.inventory !== undefined
-  if (isNamed || environment.ZKOPS_NO_LOCAL) return (await listedInput(selector, need, targets)) ?? {}
-  const localInput = await inputOfThisHost(selector, need, targets).catch(async (error: unknown) => {
-    const { OnlyInContainersError } = await import('../ensemble/discovery/choose.ts')
-    const input = error instanceof OnlyInContainersError ? await listedInput(selector, need, targets) : undefined
-    return input ?? Promise.reject(error)
-  })
-  return localInput ?? (await listedInput(selector, need, targets)) ?? {}
-}
-
-/** Undefined if no inventory applies. */
-async function listedInput(selector: Selector, need: InputNeed, targets: Resolver): Promise<DefaultInput | undefined> {
-  if (need.members === 'none') return undefined
-  const listedTarget = await targets.listed(selector)
-  return listedTarget && inputOfInventory(listedTarget, need, targets)
+  if (!isNamed && !environment.ZKOPS_NO_LOCAL) {
+    const localInput = await inputOfThisHost(selector, need, targets).catch(async (error: unknown) => {
+      const { OnlyInContainersError } = await import('../ensemble/discovery/choose.ts')
+      if (error instanceof OnlyInContainersError && (await findListedTarget()) !== undefined) return NO_INPUT
+      throw error
+    })
+    if (localInput.kind !== 'none') return localInput
+  }
+  const listedTarget = await findListedTarget()
+  return listedTarget === undefined ? NO_INPUT : inputOfInventory(listedTarget, need, targets)
 }
 
 /** Like `findDefaultInput` for a reader, but never the server of this host unless it is the live target. */
@@ -72,7 +72,9 @@ export async function findTargetInput(options: LiveOptions, targets: Resolver): 
   const listedTarget = await targets.listed(options)
   if (listedTarget !== undefined) return inputOfInventory(listedTarget, { members: 'first' }, targets)
   const target = await targets.hosts(options).catch(ignoreKinds('usage'))
-  return target?.source.kind === 'host' ? findDefaultInput(options, { inPlace: true, members: 'none' }, targets) : {}
+  return target?.source.kind === 'host'
+    ? findDefaultInput(options, { inPlace: true, members: 'none' }, targets)
+    : NO_INPUT
 }
 
 async function addressedInput(
@@ -82,65 +84,51 @@ async function addressedInput(
   targets: Resolver,
 ): Promise<DefaultInput> {
   if (address.scheme === 'local') {
-    const { config, serverUid, hasAllMembers } = await localFiles(address, selector, need, targets)
-    if (hasAllMembers) return { connect: THIS_HOST }
-    if (config !== undefined) {
+    const input = await localFiles(address, selector, need, targets)
+    if (input.kind === 'all-members') return input
+    if (input.kind === 'files') {
       targets.selectFilesInPlace(selector.connect)
-      // The explicit undefined clears --connect when the result is merged into the command's flags.
-      return { config, serverUid, connect: undefined }
+      return { ...input, isHostServer: false }
     }
   }
   const { addressedMember } = await import('./own-member.ts')
   const target = await targets.hosts(selector)
-  return { connect: target.selector.connect, member: addressedMember(target) }
+  return { kind: 'member', id: addressedMember(target), connect: target.selector.connect }
 }
 
-/** Undefined if this host has no server. */
-async function inputOfThisHost(
-  selector: Selector,
-  need: InputNeed,
-  targets: Resolver,
-): Promise<DefaultInput | undefined> {
-  const { hasServer, hasAllMembers, ...files } = await localFiles({ scheme: 'local' }, selector, need, targets)
-  if (!hasServer) return undefined
-  if (hasAllMembers) return { connect: THIS_HOST }
-  if (files.config !== undefined) {
-    // A live command would prefer an inventory to this host.
-    targets.selectFilesInPlace(attempt(() => findInventory(targets.search)) ? THIS_HOST : undefined)
-    return files
+async function inputOfThisHost(selector: Selector, need: InputNeed, targets: Resolver): Promise<DefaultInput> {
+  const input = await localFiles({ scheme: 'local' }, selector, need, targets)
+  if (input.kind === 'not-in-place') {
+    const { localMember } = await import('./own-member.ts')
+    return localMember({ ...selector, connect: THIS_HOST }, targets)
   }
-  const { localMember } = await import('./own-member.ts')
-  return localMember({ ...selector, connect: THIS_HOST }, targets)
+  // A live command would prefer an inventory to this host.
+  if (input.kind === 'files')
+    targets.selectFilesInPlace(attempt(() => findInventory(targets.search)) ? THIS_HOST : undefined)
+  return input
 }
 
-interface LocalFiles extends ServerUid, HostServer {
-  readonly hasServer: boolean
-  /** The zoo.cfg of this host's server, if its files are to be read in place. */
-  readonly config?: string
-  /** The host has several members of one ensemble, and the command reads them all. */
-  readonly hasAllMembers?: boolean
-}
-
+/** `not-in-place` means that this host has a server, which must be read as a member. */
 async function localFiles(
   address: HostAddress,
   selector: Selector,
   { inPlace, members }: InputNeed,
   { onChosen }: Resolver,
-): Promise<LocalFiles> {
+): Promise<DefaultInput | { readonly kind: 'not-in-place' }> {
   const { selectThisHost } = await import('../ensemble/discovery/discover.ts')
   const { server, ambiguity } = await selectThisHost({ ...selector, onChosen }, address)
-  if (ambiguity !== undefined && members === 'all') return { hasServer: true, hasAllMembers: true }
+  if (ambiguity !== undefined && members === 'all') return { kind: 'all-members', selector: { connect: THIS_HOST } }
   if (ambiguity !== undefined) throw ambiguity
-  if (server?.settings === undefined) return { hasServer: server !== undefined }
+  if (server === undefined) return NO_INPUT
+  if (server.settings === undefined) return { kind: 'not-in-place' }
 
   // Only a survey knows the working directory at which a relative path starts, so such a server is read as a member. An
   // unset directory is replaced by "/", so that it passes the test.
   const { settings } = server.settings
   const hasAbsolutePaths = ['dataDir', 'dataLogDir'].every((key) => isAbsolute(settings.get(key)?.value || '/'))
-  const readsInPlace = inPlace && !selector.sudo && hasAbsolutePaths
-  const serverUid = supplierOf(server) || undefined
+  if (!inPlace || selector.sudo || !hasAbsolutePaths) return { kind: 'not-in-place' }
   const isHostServer = server.origin === 'process' || server.origin === 'service'
-  return readsInPlace ? { hasServer: true, config: server.config, serverUid, isHostServer } : { hasServer: true }
+  return { kind: 'files', config: server.config, serverUid: supplierOf(server) || undefined, isHostServer }
 }
 
 /** Any user can start a process, or leave an installation in a home directory. */
@@ -149,7 +137,7 @@ function supplierOf({ process, origin, config }: FoundServer): number | undefine
   return isInHome ? controlOf(config).users[0]?.uid : process?.uid
 }
 
-/** Empty if the inventory has no way to any member's files. Throws `usage` if the user has to choose. */
+/** Throws `usage` if the user has to choose. */
 function inputOfInventory(
   { ensemble, servers }: TargetBase,
   { members, showsAll, takesAll }: Omit<InputNeed, 'inPlace'>,
@@ -157,9 +145,9 @@ function inputOfInventory(
 ): DefaultInput {
   const readableServers = servers.filter(({ exec, host }) => exec !== null || isLocalHost(host))
   const [first] = readableServers
-  if (ensemble === null || first === undefined) return {}
-  if (members === 'all') return { ensemble }
-  if (servers.length === 1) return { member: first.id }
+  if (ensemble === null || first === undefined) return NO_INPUT
+  if (members === 'all') return { kind: 'all-members', selector: { ensemble } }
+  if (servers.length === 1) return { kind: 'member', id: first.id }
 
   const ids = readableServers.map(({ id }) => id).join(', ')
   if (members === 'only') {
@@ -169,5 +157,5 @@ function inputOfInventory(
   }
   const description = `server ${first.id} of ${ensemble} (${first.host}); --member selects one of ${ids}`
   onChosen({ description: showsAll ? ensemble : description, isImplicit: true, lacksRoot: false })
-  return { member: first.id }
+  return { kind: 'member', id: first.id }
 }

@@ -19,18 +19,18 @@ export function addressedMember({ source }: TargetHosts): number {
   return source.ownId
 }
 
-/** Returns the flags that select this host's server as a member. Throws `usage`, `input.*` and `server.refused`. */
+/** This host's server as a member. Throws `usage`, `input.*` and `server.refused`. */
 export async function localMember(localSelector: Selector, targets: Resolver): Promise<DefaultInput> {
   const localTarget = await targets.hosts(localSelector)
   const member = addressedMember(localTarget)
-  if (findInventory(targets.search) === undefined) return { member }
+  if (findInventory(targets.search) === undefined) return { kind: 'member', id: member }
 
   // An inventory that lists this server has its credentials and commands, so the id alone is returned. With any other
   // inventory, the id would select a server of another ensemble, so the address is kept.
   const inventoryTarget = localSelector.sudo ? undefined : await targets.listed({}).catch(ignoreKinds('usage'))
   const localServer = localTarget.servers.find(({ id }) => id === member)!
   const isListed = inventoryTarget != null && (await listsServer(inventoryTarget, localServer))
-  return isListed ? { member } : { connect: localSelector.connect, member }
+  return { kind: 'member', id: member, connect: isListed ? undefined : localSelector.connect }
 }
 
 /** The id of the member that the target's address names, or else of its member on this host. Throws `usage`. */

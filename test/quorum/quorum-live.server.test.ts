@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { type Session, withSession } from '../../src/net/client/session.ts'
 import { type CurrentState, entriesOf } from '../../src/operations/reconfig/observe/current-state.ts'
 import { planReconfig } from '../../src/operations/reconfig/plan/plan.ts'
@@ -18,11 +18,12 @@ describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3
   (zookeeper) => {
     let ensemble: TestEnsemble
     let auth: { scheme: string; credentials: string }
-    beforeAll(async () => {
-      ensemble = await startEnsemble({ zookeeper, members: 3, observers: 1 })
+    /** Each test changes the membership, and so gets its own ensemble. */
+    async function start(size: { members: number; observers?: number }): Promise<void> {
+      ensemble = await startEnsemble({ zookeeper, ...size })
+      onTestFinished(() => ensemble.down())
       auth = { scheme: 'digest', credentials: `super:${await ensemble.password()}` }
-    })
-    afterAll(() => ensemble?.down())
+    }
 
     const states = async () => (await ensemble.observe()).servers.map(({ state }) => state)
     const open = <T>(work: (session: Session) => Promise<T>) =>
@@ -82,6 +83,7 @@ describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3
     }
 
     test('an observer becomes a voter in two steps, a voter leaves and comes back', async () => {
+      await start({ members: 3, observers: 1 })
       const following = (id: number) =>
         expect.poll(async () => (await states())[id - 1], WAIT).toMatch(/^(following|leading)$/)
       await carryOut({ kind: 'role', id: 4, role: 'participant' }, async (step) => {
@@ -99,6 +101,7 @@ describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3
     })
 
     test('the server rejects new voters that are down if the checker predicts no commit', async () => {
+      await start({ members: 3 })
       const { membership, version } = await present()
       const dead = [11, 12, 13, 14, 15].map(
         (id) => `server.${id}=127.0.0.1:${id}:${id + 100}:participant;127.0.0.1:${id + 200}`,
@@ -114,6 +117,7 @@ describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3
     })
 
     test('the server accepts voters that are down, and the predicted failure stops the ensemble', async () => {
+      await start({ members: 4 })
       const { membership, version } = await present()
       const dead = [11, 12].map((id) => `server.${id}=127.0.0.1:${id}:${id + 100}:participant;127.0.0.1:${id + 200}`)
       const to = parseMembership([...entriesOf(membership), ...dead])

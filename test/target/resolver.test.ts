@@ -124,22 +124,22 @@ describe('without a path, an inventory', () => {
     findDefaultInput({}, { inPlace: true, members }, resolverWith(variables))
 
   test('gives a reader its first member, and a comparison all', async () => {
-    expect(await inputFor('first')).toEqual({ member: 1 })
-    expect(await inputFor('all')).toEqual({ ensemble: 'prod' })
-    expect(await inputFor('none')).toEqual({})
-    expect(await findTargetInput({}, resolverWith())).toEqual({ member: 1 })
+    expect(await inputFor('first')).toEqual({ kind: 'member', id: 1 })
+    expect(await inputFor('all')).toEqual({ kind: 'all-members', selector: { ensemble: 'prod' } })
+    expect(await inputFor('none')).toEqual({ kind: 'none' })
+    expect(await findTargetInput({}, resolverWith())).toEqual({ kind: 'member', id: 1 })
   })
 
   test('never chooses one of several members for a change', async () => {
     await expect(inputFor('only')).rejects.toMatchObject({ code: 'usage', hint: expect.stringContaining('1, 2, 3') })
     writeFileSync(file, inventoryOf(['zk1']))
-    expect(await inputFor('only')).toEqual({ member: 1 })
+    expect(await inputFor('only')).toEqual({ kind: 'member', id: 1 })
   })
 
   test('gives nothing if it reaches no host, or if a client port is selected', async () => {
-    expect(await inputFor('first', { ZKOPS_CONNECT: 'zk1:2181' })).toEqual({})
+    expect(await inputFor('first', { ZKOPS_CONNECT: 'zk1:2181' })).toEqual({ kind: 'none' })
     writeFileSync(file, JSON.stringify({ ensembles: { prod: { servers: [{ id: 1, host: 'zk1' }] } } }))
-    expect(await inputFor('first')).toEqual({})
+    expect(await inputFor('first')).toEqual({ kind: 'none' })
   })
 })
 

@@ -5,7 +5,7 @@
 
 import type { TreeNode } from '../node.ts'
 import type { Request, StoredCollection, StoredShard } from './formats.ts'
-import { descendant, type LiveNodes } from './layout.ts'
+import { type Absence, descendant, type LiveNodes } from './layout.ts'
 import type { Scope } from './shard.ts'
 
 export interface Cluster {
@@ -15,11 +15,7 @@ export interface Cluster {
   readonly requests: readonly Request[]
 }
 
-// `descendant` and `readDescendant` return undefined for a missing znode, and null for one that cannot be read.
-export const NO_STATE = undefined
-export const UNKNOWN_STATE = null
-
-export type CollectionState = StoredCollection | typeof NO_STATE | typeof UNKNOWN_STATE
+export type CollectionState = StoredCollection | Absence
 
 const COLLECTION_CHANGES: ReadonlySet<string> = new Set(['create', 'delete', 'restore'])
 const SHARD_CHANGES: ReadonlySet<string> = new Set(['createshard', 'deleteshard'])
@@ -70,9 +66,10 @@ function inferOperationFromLock(
   const locks = descendant(root, 'distributedapi', 'collectionlocks', name, 'Locks')
   const lock = locks?.sortedChildren().find((child) => child.name.startsWith('W_') && child.session !== null)
   if (lock === undefined) return undefined
-  if (storedState === NO_STATE) return 'create or delete'
+  if (storedState === 'missing') return 'create or delete'
   if ((stateFile?.znode?.stat.czxid ?? 0n) > lock.znode!.stat.czxid) return 'create'
-  return storedState?.shards.some(({ replicas }) => replicas.length === 0) ? 'delete' : undefined
+  if (storedState === 'unreadable') return undefined
+  return storedState.shards.some(({ replicas }) => replicas.length === 0) ? 'delete' : undefined
 }
 
 function hasEphemeralDescendant(node: TreeNode | null | undefined): boolean {

@@ -4,7 +4,7 @@ import type { Context } from '../application.ts'
 import { jsonObject, stringOrNull } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 import { bytesOf } from '../values.ts'
-import { type Cluster, type CollectionState, findActivity, NO_STATE } from './activity.ts'
+import { type Cluster, type CollectionState, findActivity } from './activity.ts'
 import { type ClusterNames, checkCollection, reportNoState } from './collection-checks.ts'
 import { currentShards } from './formats.ts'
 import { readShard } from './read-shard.ts'
@@ -40,8 +40,8 @@ export async function readCollection(
     const message = `collection ${name} was not checked, because ${operation.toUpperCase()} is in progress`
     context.report.add('solr.in-progress', 'info', message, { path, evidence: { checked: false } })
   }
-  if (!storedState) {
-    const problem = storedState === NO_STATE && operation === undefined ? reportNoState(directory!, context) : null
+  if (storedState === 'missing' || storedState === 'unreadable') {
+    const problem = storedState === 'missing' && operation === undefined ? reportNoState(directory!, context) : null
     return { name, path, health: null, configName: null, perReplicaState: null, readOnly: null, problem, shards: null }
   }
 

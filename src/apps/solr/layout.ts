@@ -26,6 +26,12 @@ export function readDescendant<T>(
   return readParsed(context, node.path, format)
 }
 
+export type Absence = 'missing' | 'unreadable'
+
+/** Names the reason why `descendant` or `readDescendant` has no result. */
+export const orAbsence = <T>(result: T | null | undefined): T | Absence =>
+  result === undefined ? 'missing' : (result ?? 'unreadable')
+
 export interface LiveNodes {
   readonly names: ReadonlySet<string>
   /** Null if the owner of a live node is unreadable. */

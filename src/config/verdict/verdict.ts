@@ -48,7 +48,7 @@ export interface Verdict {
   readonly accepted: boolean
   /** The exception's message, without the wrapper `Error processing <file>`. */
   readonly serverError: string | null
-  /** @description Present if the file is rejected because the member has no myid file. */
+  /** Present if the file is rejected because the member has no myid file. */
   readonly lacksMyid?: true
 }
 

@@ -13,7 +13,7 @@ import { probeStart, type StartProbes } from '../trial/examine.ts'
 import { chooseSupervisor } from './choose.ts'
 import { dependentsCommand, withDependents } from './dependents.ts'
 import { type Derived, deriveActions, onlyForRoot } from './derive.ts'
-import { type Actions, doubtOf, type MaybeDoubt, type Supervisor, UNOBSERVED } from './model.ts'
+import { doubtOf, type Supervisor, UNOBSERVED } from './model.ts'
 import { stalePidFile, withPidFileGuard } from './pid-file.ts'
 import { sudoObstacle } from './rights.ts'
 import { type Subject, sightingOf, surveySubject, writtenFirst } from './subject.ts'
@@ -54,14 +54,13 @@ async function examineHost(
     ? await deriveActions(survey, subject, peers, signal)
     : { unit: unitOf(survey) }
   const unit = await examineTargetUnit(survey, subject, derived.unit, signal)
-  const control =
-    unit === undefined ? controlWithoutUnit(derived, survey, subject) : controlThroughUnit(unit, survey, subject)
+  const dependentsStart = dependentsCommand(unit?.facts.dependents ?? [], subject.commands, survey.callerUid)
   return {
     ...UNOBSERVED,
-    ...control.actions,
-    ...doubtOf(control),
-    obstacle: control.obstacle,
-    stopObstacle: await sudoObstacle(subject, [subject.commands.start, control.dependentsStart], signal),
+    ...(unit
+      ? controlThroughUnit(unit, dependentsStart, survey, subject)
+      : controlWithoutUnit(derived, survey, subject)),
+    stopObstacle: await sudoObstacle(subject, [subject.commands.start, dependentsStart], signal),
     probeStart: startProber(survey, subject),
     sighting: (laterSignal) => sightingOf(subject, laterSignal),
   }
@@ -111,59 +110,41 @@ async function examineTargetUnit(
   return { facts, isCurrent, isWritten: writtenName !== undefined }
 }
 
-/** The written and the derived actions together. */
-interface Control extends MaybeDoubt, Pick<Supervisor, 'obstacle'> {
-  readonly actions: Partial<Supervisor>
-  /** The command that starts the units which stop with the server's unit. Null if there are none. */
-  readonly dependentsStart: ServerCommand | null
+function controlWithoutUnit(derived: Derived, survey: Survey, subject: Subject): Partial<Supervisor> {
+  const actions = withPidFileGuard(
+    writtenFirst(subject, derived),
+    stalePidFile(survey, subject.responds),
+    'required',
+    subject,
+  )
+  return { ...actions, ...doubtOf(derived), obstacle: derived.obstacle }
 }
 
-function controlWithoutUnit(derived: Derived, survey: Survey, subject: Subject): Control {
-  const actions = combineActions(derived, survey, subject, { mustRemovePidFile: true })
-  return { actions, ...doubtOf(derived), obstacle: derived.obstacle, dependentsStart: null }
-}
-
-function controlThroughUnit({ facts, isCurrent, isWritten }: TargetUnit, survey: Survey, subject: Subject): Control {
-  const rootRestart = call('systemctl', 'restart', facts.name)
-  const derived = leavesToHost(subject.commands)
-    ? onlyForRoot(survey, facts.name, unitActions(facts, subject), rootRestart)
-    : {}
-  // A unit may not use the pid file, so a failure to remove a stale one is tolerated.
-  const actions = combineActions(derived, survey, subject, { mustRemovePidFile: false })
-
-  // The unit's faults count only if it is started directly. A user's own script may correct them first.
-  const isStartedDirectly = leavesToHost(subject.commands) || isWritten
-  const obstacle = isCurrent && isStartedDirectly ? unitObstacle(subject.executor.id, facts) : undefined
-  const dependentsStart = dependentsCommand(facts.dependents, subject.commands, survey.callerUid)
-  return {
-    actions: unitSupervisor(facts, actions, dependentsStart, survey, subject),
-    ...doubtOf(derived),
-    obstacle,
-    dependentsStart,
-  }
-}
-
-function combineActions(
-  derived: Actions,
-  survey: Survey,
-  subject: Subject,
-  { mustRemovePidFile }: { readonly mustRemovePidFile: boolean },
-): Actions {
-  const actions = writtenFirst(subject, derived)
-  return withPidFileGuard(actions, stalePidFile(survey, subject.responds), mustRemovePidFile, subject)
-}
-
-function unitSupervisor(
-  facts: UnitFacts,
-  actions: Actions,
+/** `dependentsStart` starts the units that stop with the server's unit. Null if there are none. */
+function controlThroughUnit(
+  { facts, isCurrent, isWritten }: TargetUnit,
   dependentsStart: ServerCommand | null,
   survey: Survey,
   subject: Subject,
 ): Partial<Supervisor> {
-  const startableActions = survey.state === 'absent' ? withStopOfExited(facts, actions) : actions
-  const watchedActions = withUnitState(facts, startableActions, subject)
-  if (dependentsStart === null) return watchedActions
-  return { ...watchedActions, ...withDependents(facts, watchedActions, dependentsStart, subject) }
+  const isDerived = leavesToHost(subject.commands)
+  const rootRestart = call('systemctl', 'restart', facts.name)
+  const derived = isDerived ? onlyForRoot(survey, facts.name, unitActions(facts, subject), rootRestart) : {}
+
+  // Each line adds its work around the actions of the line before. A unit may not use the pid file.
+  let actions = withPidFileGuard(
+    writtenFirst(subject, derived),
+    stalePidFile(survey, subject.responds),
+    'optional',
+    subject,
+  )
+  if (survey.state === 'absent') actions = withStopOfExited(facts, actions)
+  actions = withUnitState(facts, actions, subject)
+  if (dependentsStart !== null) actions = withDependents(facts, actions, dependentsStart, subject)
+
+  // The unit's faults count only if it is started directly. A user's own script may correct them first.
+  const obstacle = isCurrent && (isDerived || isWritten) ? unitObstacle(subject.executor.id, facts) : undefined
+  return { ...actions, ...doubtOf(derived), obstacle }
 }
 
 function unitOf({ installation, process }: Survey): Unit | undefined {

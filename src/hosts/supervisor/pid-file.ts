@@ -21,7 +21,7 @@ export function stalePidFile({ installation, process }: Survey, responds: boolea
 export function withPidFileGuard(
   actions: Actions,
   pidFile: PidFile | undefined,
-  isRequired: boolean,
+  removalIs: 'required' | 'optional',
   route: HostRoute,
 ): Actions {
   if (pidFile === undefined) return actions
@@ -29,7 +29,7 @@ export function withPidFileGuard(
   const guarded = (action: MemberAction | undefined) =>
     wrapped(action, `first removes ${path}, which names another program, process ${pid}`, async (inner, signal) => {
       const removal = changeService(route, `remove ${path}`, [call('remove_pid_file', path, pid!)], { signal })
-      await (isRequired ? removal : removal.catch(nullUnlessFatal))
+      await (removalIs === 'required' ? removal : removal.catch(nullUnlessFatal))
       await inner()
     })
   return { ...actions, restart: guarded(actions.restart), stop: guarded(actions.stop), start: guarded(actions.start) }

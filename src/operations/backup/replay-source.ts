@@ -54,13 +54,19 @@ const inThread: StartEarly = async (link, bytes) => {
   return startReplayThread(await link())
 }
 
+/** A replay that has begun before the logs were stored. */
+interface StartedReplay {
+  readonly replay: EarlyReplay
+  readonly snapshot: SourceFile | undefined
+  /** Stops the replay, and removes its links. */
+  readonly resources: AsyncDisposableStack
+}
+
 export class SourceReplay {
   readonly #source: Source
   readonly #context: TaskContext
   readonly #startEarly: StartEarly
-  #early: EarlyReplay | undefined
-  #earlyLinks: Links | undefined
-  #earlySnapshot: SourceFile | undefined
+  #early: StartedReplay | undefined
   #storedZxid: bigint | undefined
 
   constructor(source: Source, context: TaskContext, startEarly = inThread) {
@@ -72,9 +78,9 @@ export class SourceReplay {
   /** Reports the last transaction that has been passed to the repository. The first call starts the early replay. */
   async advance(zxid: bigint, listing: Listing): Promise<void> {
     // The backup waits for the start, because a source transfers one file at a time. `verify` reports any error.
-    if (this.#storedZxid === undefined) await this.#start(listing).catch(() => {})
+    if (this.#storedZxid === undefined) this.#early = await this.#start(listing).catch(() => undefined)
     this.#storedZxid = zxid
-    this.#early?.setLimit({ zxid, isFinal: false })
+    this.#early?.replay.setLimit({ zxid, isFinal: false })
   }
 
   /**
@@ -114,31 +120,31 @@ export class SourceReplay {
 
   /** Stops the early replay. */
   async close(): Promise<void> {
-    await this.#early?.stop()
-    await this.#earlyLinks?.remove()
+    await this.#early?.resources.disposeAsync()
   }
 
-  async #start(listing: Listing): Promise<void> {
-    this.#earlySnapshot = listing.snapshots.at(-1)
+  async #start(listing: Listing): Promise<StartedReplay | undefined> {
     const files = await openFiles(this.#source, listing.snapshots.slice(-1), listing)
-    if (files.purged !== undefined) return
+    if (files.purged !== undefined) return undefined
     const bytes = files.paths.values().reduce((sum, path) => sum + (statOf(path)?.size ?? 0), 0)
-    const link = async (): Promise<ReplayDirectories> => {
-      this.#earlyLinks = await linkFiles(files)
-      return this.#earlyLinks.directories
-    }
-    this.#early = await this.#startEarly(link, bytes)
+    await using resources = new AsyncDisposableStack()
+    const link = async () => resources.adopt(await linkFiles(files), (links) => links.remove()).directories
+    const replay = await this.#startEarly(link, bytes)
+    if (replay === undefined) return undefined
+    resources.defer(() => replay.stop())
+    return { replay, snapshot: listing.snapshots.at(-1), resources: resources.move() }
   }
 
   /** Returns the result if it has no mismatch, and covers the stored transactions from `snapshot` to `toZxid`. */
   async #finishEarly(snapshot: SourceFile | undefined, toZxid: bigint): Promise<ReplayResult | undefined> {
-    if (this.#early === undefined || this.#earlySnapshot !== snapshot) return undefined
+    if (this.#early === undefined || this.#early.snapshot !== snapshot) return undefined
+    const earlyReplay = this.#early.replay
     const { signal } = this.#context
     signal.throwIfAborted()
-    const stop = (): void => void this.#early?.stop()
+    const stop = (): void => void earlyReplay.stop()
     signal.addEventListener('abort', stop)
-    this.#early.setLimit({ zxid: toZxid, isFinal: true })
-    const result = await this.#early.result
+    earlyReplay.setLimit({ zxid: toZxid, isFinal: true })
+    const result = await earlyReplay.result
     signal.removeEventListener('abort', stop)
     if (result === undefined || result.proof.verdict === 'differs') return undefined
     const replayedZxid = result.proof.toZxid

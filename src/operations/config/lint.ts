@@ -38,7 +38,7 @@ export interface LintOptions extends LoadOptions, CheckOptions {
   readonly ignore?: readonly string[] | undefined
 }
 
-export interface FileVerdict extends Verdict {
+export interface FileVerdict extends Omit<Verdict, 'lacksMyid'> {
   readonly file: string
   readonly zookeeper: string
 }
@@ -117,7 +117,12 @@ function resultOf(parsed: ParsedFiles, findings: readonly Finding[], ignore: Rea
     serverError: rejection?.serverError ?? null,
     files: allFiles.map(({ member }) => member.file),
     verdicts: loadedFiles.flatMap(({ member }) =>
-      [...verdicts.get(member)!].map(([zookeeper, verdict]) => ({ file: member.file, zookeeper, ...verdict })),
+      [...verdicts.get(member)!].map(([zookeeper, { accepted, serverError }]) => ({
+        file: member.file,
+        zookeeper,
+        accepted,
+        serverError,
+      })),
     ),
     findings: mergeConsequences(suppression.findings),
     ignored: suppression.ignored,

@@ -16,7 +16,7 @@ import { dataEntries } from '../../../datadir/startup/data-entries.ts'
 import { timeAtZxid, type ZxidTime, zxidTimes } from '../../../datadir/startup/zxid-times.ts'
 import { openInput } from '../../../input/open.ts'
 import { diskSize } from '../../../io/disk-size.ts'
-import { isKind, ZkopsError } from '../../../support/errors.ts'
+import { ignoreKinds, isKind, ZkopsError } from '../../../support/errors.ts'
 import { fileSystemOf } from '../../../support/free-space.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { HEAP_SHARE, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
@@ -92,8 +92,8 @@ async function treesOf(
   const counterPaths = new Set(current.counters.keys())
   for (const olderSnapshot of (await findSnapshots(paths.snapshots)).toReversed()) {
     if (olderSnapshot.nameZxid === null || olderSnapshot.nameZxid === snapshot.nameZxid) break
-    const old = await snapshotFigures(olderSnapshot, quietOptions, counterPaths).catch(() => null)
-    if (old !== null) return { current, currentMs, old, oldMs: timeAtZxid(times, olderSnapshot.nameZxid) }
+    const old = await snapshotFigures(olderSnapshot, quietOptions, counterPaths).catch(ignoreKinds('input'))
+    if (old) return { current, currentMs, old, oldMs: timeAtZxid(times, olderSnapshot.nameZxid) }
   }
   return { current, currentMs, old: null, oldMs: null }
 }
