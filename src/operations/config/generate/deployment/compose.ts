@@ -2,8 +2,11 @@
 
 import { dirname, join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
+import { repositoryOf } from '../extras/backup-jobs.ts'
 import { COMPOSE_FILE, portVariable, type Service, servicesIn } from '../extras/compose-file.ts'
+import { jobSteps } from '../extras/job-steps.ts'
 import { confFileNames } from '../files.ts'
+import { isEnsembleJob } from '../installed/placement.ts'
 import { canJoin } from '../membership/judge-change.ts'
 import { type ServerList, serverLists } from '../membership/lists.ts'
 import { isChanged } from '../output.ts'
@@ -15,6 +18,7 @@ import {
   isUpgrade,
   type ListChange,
   losingVote,
+  type PendingJobs,
   retireStep,
   rollStep,
   shell,
@@ -49,6 +53,28 @@ export class ComposeDeployment implements Deployment {
 
   obstacle(): string | undefined {
     return containerObstacle(this.from, this.to)
+  }
+
+  /** The names of the services resolve only in their network, so the jobs of cron and systemd go through the engine. */
+  jobSteps({ options: { extras, name, backup, mailTo }, files, pending, isUpdate }: PendingJobs): string[] {
+    const { directory } = this.#inputs.output
+    const schedulers = extras.filter((extra) => extra === 'cron' || extra === 'timer')
+    if (schedulers.length === 0) return jobSteps(files, [], directory, pending)
+
+    const otherSteps = jobSteps(
+      files.filter((file) => !isEnsembleJob(file)),
+      [],
+      directory,
+      pending,
+    )
+    if (isUpdate) return otherSteps
+    const flags = [
+      ...['--inventory', join(directory, INVENTORY_NAME), '--name', name, '--with', ...schedulers],
+      ...(backup === undefined ? [] : repositoryOf(backup).args),
+      ...(mailTo === undefined ? [] : ['--mail-to', mailTo]),
+    ]
+    const command = shell('zkops', 'config', 'generate', ...flags, '--output', join(directory, 'jobs'))
+    return [`Generate the jobs for the engine's host: ${command}`, ...otherSteps]
   }
 
   install(): string[] {

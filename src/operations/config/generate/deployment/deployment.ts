@@ -2,10 +2,13 @@
  * The interface through which hosts, Compose and Kubernetes supply the next steps of config generate, and the steps
  * and checks that they share.
  */
+
 import type { Release } from '../../../../config/release.ts'
 import { MAX_MEMBERS, votersOf } from '../../../../quorum/quorum.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
+import type { NewFile } from '../files.ts'
+import type { GenerateOptions } from '../generate.ts'
 import { canJoin, type Rollout, USE_RECONFIG } from '../membership/judge-change.ts'
 import type { ServerList } from '../membership/lists.ts'
 import type { Output } from '../output.ts'
@@ -27,6 +30,15 @@ export interface ListChange {
   readonly leaving: readonly number[]
 }
 
+export interface PendingJobs {
+  readonly options: GenerateOptions
+  /** The files generated for --with. */
+  readonly files: readonly NewFile[]
+  /** The names of those that are not deployed yet. */
+  readonly pending: readonly string[]
+  readonly isUpdate: boolean
+}
+
 /** Except in `redeploy`, no step may stop more than one member of the ensemble at a time. */
 export interface Deployment {
   /** The server list in the replaced files, or undefined if the output directory did not contain this deployment. */
@@ -45,6 +57,8 @@ export interface Deployment {
   replaceList(change: ListChange): string[]
   /** Adds start and stop steps to the reconfig commands: servers start before they join, and leave before they stop. */
   reconfigure(change: ListChange, commands: readonly string[]): string[]
+  /** Installs the scheduled jobs. */
+  jobSteps(jobs: PendingJobs): string[]
 }
 
 /** Quotes the words and joins them into a command line. */

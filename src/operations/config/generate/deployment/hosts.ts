@@ -16,6 +16,7 @@ import {
   type DeploymentInputs,
   isUpgrade,
   type ListChange,
+  type PendingJobs,
   retireStep,
   rollStep,
   serverNames,
@@ -23,6 +24,7 @@ import {
   stepIf,
   survivesRestart,
 } from './deployment.ts'
+import { hostJobSteps } from './pending-jobs.ts'
 
 const INVENTORY = "this ensemble's zkops.yaml, if it has one"
 
@@ -50,6 +52,10 @@ export class HostDeployment implements Deployment {
   obstacle(): string | undefined {
     if (this.from === undefined) return undefined
     return renumberingObstacle(this.from, this.to, this.target)
+  }
+
+  jobSteps(jobs: PendingJobs): string[] {
+    return hostJobSteps(this.#inputs, jobs)
   }
 
   install(): string[] {

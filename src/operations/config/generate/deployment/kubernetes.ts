@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
 import { firstStartPath } from '../extras/first-start.ts'
+import { jobSteps } from '../extras/job-steps.ts'
 import { MANIFESTS } from '../extras/kubernetes.ts'
 import { kubectlFor, statefulSetIn } from '../extras/statefulset.ts'
 import type { Rollout } from '../membership/judge-change.ts'
@@ -16,12 +17,14 @@ import {
   isUpgrade,
   type ListChange,
   losingVote,
+  type PendingJobs,
   retireStep,
   shell,
   stepIf,
   survivesRestart,
   volumeSteps,
 } from './deployment.ts'
+import { podBackupSteps } from './pod-backup-steps.ts'
 
 /** The rolling update of a StatefulSet replaces one pod at a time. */
 export class KubernetesDeployment implements Deployment {
@@ -57,6 +60,13 @@ export class KubernetesDeployment implements Deployment {
     if (obstacle !== undefined) return obstacle
     if (rollout?.by !== 'restarts' || !this.#needsMoreMemory) return undefined
     return 'the pods would restart with the larger heap before they get the larger memory limit. Change the members and the size in separate runs'
+  }
+
+  jobSteps({ options: { name, backup }, files, pending }: PendingJobs): string[] {
+    return [
+      ...(backup === undefined ? [] : podBackupSteps(this.#inputs, name, backup, pending)),
+      ...jobSteps(files, [], this.#inputs.output.directory, pending),
+    ]
   }
 
   install(): string[] {

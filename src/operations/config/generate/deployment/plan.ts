@@ -56,12 +56,11 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     return { files, findings, refusal: choice.refusal, next: choice.detour, isUpdate: false }
   }
 
-  const onHosts = inventory.containers.length === 0
   const isUpdate = !deployments.every(isNew)
   const next = [
     ...profileSteps(inputs, options),
     ...deployments.flatMap((deployment) => deploymentSteps(deployment, choice.rollout, options.superuser)),
-    ...pendingJobSteps(inputs, options, { onHosts, isUpdate }),
+    ...pendingJobSteps(inputs, options, deployments[0], isUpdate),
   ]
   return { files, findings, refusal: undefined, next, isUpdate }
 }

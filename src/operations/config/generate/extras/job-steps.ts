@@ -41,11 +41,11 @@ export function jobSteps(
   files: readonly NewFile[],
   members: readonly NewMember[],
   output: string,
-  isPending: (name: string) => boolean,
-): readonly string[] {
+  pending: readonly string[],
+): string[] {
   // A timer is also installed again if only its service has changed.
   const pendingJobs = jobsIn(files).filter(
-    ({ name }) => isPending(name) || isPending(name.replace(/timer$/, 'service')),
+    ({ name }) => pending.includes(name) || pending.includes(name.replace(/timer$/, 'service')),
   )
   const byDirectory = Map.groupBy(pendingJobs, ({ name }) => posix.dirname(name))
 

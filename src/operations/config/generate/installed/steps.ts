@@ -39,7 +39,12 @@ export function installSteps(
     ...(backup === undefined ? [] : unsharedSteps(hosts.slice(1), backup)),
     ...unreadSteps(unread),
     ...singleHostSteps(files, [...hosts, ...unread]),
-    ...jobSteps(files, [], output, (file) => !isOfMember({ name: file, text: '' })),
+    ...jobSteps(
+      files,
+      [],
+      output,
+      files.filter((file) => !isOfMember(file)).map((file) => file.name),
+    ),
     ...nagiosSteps(files, output, name),
   ]
 }
