@@ -9,7 +9,7 @@ export const FIRST_SCREEN = `zkops, the operations CLI for Apache ZooKeeper
   zkops logs -f                 Follow the server logs; also metrics, top
   zkops purge                   Delete old snapshots and logs; also df
   zkops restart --all           Perform a rolling restart
-  zkops doctor                  Find the cause of an outage or a failed start
+  zkops diagnose                Find the cause of an outage or a failed start
   zkops data repair             Repair a server that does not start
   zkops log history /app/mode   Find who changed a znode; also log dump
 

@@ -6,7 +6,7 @@ import { isTopic } from '../support/words/find-command.ts'
 export default class Help extends ZkopsCommand {
   static override summary = 'Show help for a command, a guide or a reference page.'
   static override description =
-    'Pass a command, a guide such as server-does-not-start, or a reference page such as inventory. Without one, all are listed. "exit-codes" and "environment" each print a table.\n\nFor a topic that also has a page, such as roll, both are shown. In a pipe the output is plain text, as in "zkops help doctor | less".'
+    'Pass a command, a guide such as server-does-not-start, or a reference page such as inventory. Without one, all are listed. "exit-codes" and "environment" each print a table.\n\nFor a topic that also has a page, such as roll, both are shown. In a pipe the output is plain text, as in "zkops help backup | less".'
   static override examples = [
     { description: 'List the exit codes.', command: '<%= config.bin %> help exit-codes' },
     { description: 'Show the help of one command.', command: '<%= config.bin %> help log dump' },

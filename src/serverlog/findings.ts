@@ -7,7 +7,7 @@ export const SERVER_LOG_FINDINGS = {
     summary: 'The AdminServer port is in use, and the member runs without its AdminServer.',
     cause: 'Another program or another member on the same host listens on the port, which is 8080 by default.',
     evidence:
-      '"Problem starting AdminServer" with "Address already in use". The doctor exempts the warning from its exit code, because the member still serves.',
+      '"Problem starting AdminServer" with "Address already in use". "zkops data doctor" exempts the warning from its exit code, because the member still serves.',
     remedy: 'Set admin.serverPort to a free port, or set admin.enableServer=false.',
     source: 'QuorumPeer.start',
   },

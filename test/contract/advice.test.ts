@@ -122,3 +122,9 @@ test.each([
 test('every command is quoted or ends its clause, and only support/advice.ts gives it a place', () => {
   expect(inSources(unclearCommands).filter((one) => !HELP.test(one))).toEqual([])
 })
+
+test('no message calls diagnose by its alias, or data doctor "the doctor"', () => {
+  const otherNames = (source: string) =>
+    source.replace(/^\s*(?:\/?\*|\/\/).*/gm, '').match(/zkops doctor|the doctor/gi) ?? []
+  expect(inSources(otherNames)).toEqual([])
+})

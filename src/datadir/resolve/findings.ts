@@ -51,7 +51,7 @@ export const RESOLVER_FINDINGS = {
     summary: 'The data is on a read-only mount.',
     cause: 'The volume was mounted read-only for inspection, or the kernel remounted it after disk errors.',
     evidence:
-      'A write-access check fails with EROFS. The data is checked as if the mount were writable. The doctor exempts the warning from its exit code if the mount appears to be only for inspection.',
+      'A write-access check fails with EROFS. The data is checked as if the mount were writable. "zkops data doctor" exempts the warning from its exit code if the mount appears to be only for inspection.',
     remedy:
       'If the server uses this mount, check dmesg and remount it read-write. If it is only for inspection, pass --assume-writable. Repairs need a writable mount.',
     source: 'FileTxnSnapLog constructor',

@@ -24,7 +24,7 @@ export const CHECK_FINDINGS = {
     summary: 'The Java heap is too small for the data tree.',
     cause: 'The tree has grown, or -Xmx was lowered. A server keeps every znode in memory.',
     evidence:
-      'The heap size and the estimated size of the tree: paths, values and about 350 bytes per znode. The doctor exempts the warning from its exit code if the heap size is unknown.',
+      'The heap size and the estimated size of the tree: paths, values and about 350 bytes per znode. "zkops data doctor" exempts the warning from its exit code if the heap size is unknown.',
     remedy:
       'Raise -Xmx to at least twice the size of the tree. Otherwise find the largest subtrees with zkops snapshot du, and empty them with zkops snapshot build --empty.',
     source: 'DataTree.deserialize, "java.lang.OutOfMemoryError: Java heap space"',

@@ -38,7 +38,7 @@ export const DATA_FINDINGS = {
     summary: 'The disk has no space for the transaction log, or for the snapshot that is written at startup.',
     cause: 'Unrelated files, logs that are never purged, or a disk quota.',
     evidence:
-      'The free space and the size of the tree, or "No space left on device" in the log. The doctor exempts the warning from its exit code if a start has space, but less than 1 MiB is free.',
+      'The free space and the size of the tree, or "No space left on device" in the log. "zkops data doctor" exempts the warning from its exit code if a start has space, but less than 1 MiB is free.',
     remedy: 'Free space outside version-2. Delete data files only with zkops data purge; never delete individual logs.',
     source: 'ZooKeeperServer.takeSnapshot terminates the process (exit code 10)',
   },
@@ -47,7 +47,7 @@ export const DATA_FINDINGS = {
     cause:
       'Files were restored next to version-2, one version-2 was copied into another, or dataDir points to the parent directory.',
     evidence:
-      'The directory and the highest zxid in its file names. The doctor exempts the warning from its exit code if you inspect a copy of version-2.',
+      'The directory and the highest zxid in its file names. "zkops data doctor" exempts the warning from its exit code if you inspect a copy of version-2.',
     remedy:
       'Do not start the server: it would begin a new history. First move the files into place with zkops data repair.',
     source: 'FileTxnSnapLog reads version-2 in dataDir and dataLogDir',
@@ -57,7 +57,7 @@ export const DATA_FINDINGS = {
     cause:
       'An unmounted disk, a wrong dataDir, a directory that cannot be listed, or a damaged snapshot and no other data.',
     evidence:
-      'No usable snapshot and no transaction log were found. The doctor exempts the warning from its exit code, because the server may be new or emptied for a resync. An empty directory without myid or a zoo.cfg gets no verdict.',
+      'No usable snapshot and no transaction log were found. "zkops data doctor" exempts the warning from its exit code, because the server may be new or emptied for a resync. An empty directory without myid or a zoo.cfg gets no verdict.',
     remedy: 'Check that this is the right directory. Start an ensemble member with zookeeper.db.autocreate=false.',
     source: 'FileTxnSnapLog.restore',
   },
@@ -120,7 +120,7 @@ export const DATA_FINDINGS = {
     cause:
       'The logs were deleted, the dataLogDir disk is not mounted, or dataLogDir is unset or wrong. This is normal after a snapshot sync with no later writes, and after a repair that left a single snapshot.',
     evidence:
-      'The log directory and the zxid of the snapshot. The doctor exempts the warning from its exit code after a snapshot sync, after a repair that quarantined the last log, or if the snapshot is the only one, as after snapshot build. Otherwise this is an error with an unknown loss.',
+      'The log directory and the zxid of the snapshot. "zkops data doctor" exempts the warning from its exit code after a snapshot sync, after a repair that quarantined the last log, or if the snapshot is the only one, as after snapshot build. Otherwise this is an error with an unknown loss.',
     remedy:
       'Find the logs before starting the server: mount their disk, or set dataLogDir to their directory. If they are lost, resync a member of an ensemble with zkops data repair --remedy data.resync. For an only server, restore a backup (zkops help restore), or start from the snapshot, which loses every write after the snapshot.',
     source: 'FileTxnSnapLog.restore replays only the logs that it finds',
@@ -155,7 +155,7 @@ export const DATA_FINDINGS = {
     summary: 'A member has the server id of another member.',
     cause: "The disk belongs to another member, or that member's directory was copied along with its myid.",
     evidence:
-      'The address of that id in the server list, or the myid of a --peer. The doctor exempts the warning from its exit code if it concerns a --peer, which may be a copy of this member.',
+      'The address of that id in the server list, or the myid of a --peer. "zkops data doctor" exempts the warning from its exit code if it concerns a --peer, which may be a copy of this member.',
     remedy: 'Write the correct server id to myid. The data can be kept.',
     source: 'QuorumCnxManager.Listener, "Cannot assign requested address", "Address already in use"',
   },
@@ -170,7 +170,7 @@ export const DATA_FINDINGS = {
   'data.peer-without-logs': {
     summary: 'A directory passed with --peer has no transaction logs.',
     cause: 'The member was wiped, or has a separate dataLogDir.',
-    evidence: 'The directory that was checked. The doctor exempts the warning from its exit code.',
+    evidence: 'The directory that was checked. "zkops data doctor" exempts the warning from its exit code.',
     remedy: "Pass that member's zoo.cfg or its transaction log directory.",
     source: 'zkops data doctor --peer DIR',
   },
@@ -199,7 +199,7 @@ export const DATA_FINDINGS = {
     summary: 'A newer snapshot is damaged, and the server falls back to an older one.',
     cause: 'Corruption, or a crash while the snapshot was being written.',
     evidence:
-      'Why the snapshot is not loaded, and how the server handles it. The doctor exempts the warning from its exit code if the server misses nothing.',
+      'Why the snapshot is not loaded, and how the server handles it. "zkops data doctor" exempts the warning from its exit code if the server misses nothing.',
     remedy:
       'If the logs reach back to the older snapshot without a gap, quarantine the damaged one before starting the server.',
     source: 'FileSnap.findNValidSnapshots, FileSnap.deserialize',

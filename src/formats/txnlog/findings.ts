@@ -7,7 +7,7 @@ export const LOG_FINDINGS = {
     cause:
       'Power was lost or the server was killed during a write. This is normal in the newest log, and the incomplete record remains when the log gets older. If the file itself ends inside the record, it may instead have been cut, as by an interrupted copy.',
     evidence:
-      'The file or its non-zero bytes end inside a record, and nothing valid follows. mayBeCut is true if no padding follows. The doctor exits with 1 if the newest log may have been cut and preAllocSize does not explain its end. Otherwise it exempts the warning, as it does for other log damage that the server skips without missing anything.',
+      'The file or its non-zero bytes end inside a record, and nothing valid follows. mayBeCut is true if no padding follows. "zkops data doctor" exits with 1 if the newest log may have been cut and preAllocSize does not explain its end. Otherwise it exempts the warning, as it does for other log damage that the server skips without missing anything.',
     remedy:
       "None if padding follows: the record was never fully written, so it was never acknowledged. The server ignores it and starts its next log at that zxid. If the file may have been cut, copy it again, or compare its last zxid with another member's.",
     source: 'FileTxnIterator.next; ZOOKEEPER-1573, all releases behave alike',

@@ -67,7 +67,7 @@ async function observeForWrite(live: FoundTarget, { signal }: LiveContext): Prom
 export function refuseIfEmptied({ leader, members }: Overview): void {
   if (!hasEmptyTree(leader?.answer) || members.every(({ answer }) => hasEmptyTree(answer))) return
   const message = 'the leader has no znodes, and a member that is out of its quorum may have the only copy of the data'
-  throw new ZkopsError('refused.degraded', message, { hint: 'Find out why that member is out: zkops doctor' })
+  throw new ZkopsError('refused.degraded', message, { hint: 'Find out why that member is out: zkops diagnose' })
 }
 
 /** Ends the active window at `now`, and returns it. */

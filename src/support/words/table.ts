@@ -153,7 +153,7 @@ export const WORDS: readonly Row[] = [
 
 /** The words that "zkops help" names. */
 export const COMMON_WORDS =
-  'status, health, top, logs, metrics, sessions, ls, get, stat, tree, find, grep, watch, create, set, rm, cp, undo, df, purge, doctor, restart'
+  'status, health, top, logs, metrics, sessions, ls, get, stat, tree, find, grep, watch, create, set, rm, cp, undo, df, purge, restart'
 
 export const TOPIC_WORDS: readonly (readonly [spellings: string, topic: string])[] = [
   ['cluster, endpoint, server', 'ensemble'],

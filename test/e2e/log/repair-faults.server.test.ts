@@ -174,8 +174,7 @@ describe('output paths', () => {
     chmodSync(place, 0o555)
     const { exitCode } = await chop(join(place, 'out'))
     // root may write everywhere
-    expect([0, 5]).toContain(exitCode)
-    expect(process.getuid?.() === 0 || exitCode === 5).toBe(true)
+    expect(exitCode).toBe(process.getuid?.() === 0 ? 0 : 5)
     chmodSync(place, 0o755)
   })
 })

@@ -126,7 +126,7 @@ function withSaveTreeRemedy(
   }
 }
 
-const SAVE_FIRST_REMEDY = 'Save the tree first, and then run the doctor again.'
+const SAVE_FIRST_REMEDY = 'Save the tree first, and then run data doctor again.'
 
 /** Adds the warning not to stop the server to an input error, such as that for a directory deleted while in use. */
 export function withStopWarning(error: unknown, { evidence, flags }: RunningServer): unknown {

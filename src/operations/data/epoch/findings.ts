@@ -52,7 +52,7 @@ export const EPOCH_FINDINGS = {
     summary: 'currentEpoch is more than one higher than the epoch of the last zxid.',
     cause: 'Several elections with no writes in between (harmless), or old data with a newer epoch file (dangerous).',
     evidence:
-      'The value in the file and the last zxid. None of the other specified members has reached that epoch. The doctor exempts the warning from its exit code.',
+      'The value in the file and the last zxid. None of the other specified members has reached that epoch. "zkops data doctor" exempts the warning from its exit code.',
     remedy:
       'Compare the data with the other members. The highest currentEpoch wins an election, and the others discard what the winner lacks.',
     source: 'FastLeaderElection.totalOrderPredicate',

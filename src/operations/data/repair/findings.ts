@@ -21,7 +21,7 @@ export const REPAIR_FINDINGS = {
     summary: 'An undo bundle cannot be read, so its change may be incomplete.',
     cause: 'Another zkops release wrote the bundle in a different format, or bundle.json is damaged.',
     evidence:
-      'The bundle directory and its format version. The doctor exempts the warning from its exit code, because no server reads undo bundles.',
+      'The bundle directory and its format version. "zkops data doctor" exempts the warning from its exit code, because no server reads undo bundles.',
     remedy:
       'Use the zkops release that wrote the bundle. If the change is complete and will not be undone, move the bundle out of zkops-undo. Until then, changes to the directory are refused.',
     source: 'zkops data undo',

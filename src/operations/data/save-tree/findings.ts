@@ -20,7 +20,7 @@ export const SAVE_TREE_FINDINGS = {
     summary: 'A server runs on the files, but could not be compared with them.',
     cause: 'It reports no zxid on a plaintext client port, and its open files are not visible.',
     evidence: 'The reason, in the message.',
-    remedy: "Run the doctor as the server's user, or with --ensemble and --member.",
+    remedy: "Run data doctor as the server's user, or with --ensemble and --member.",
     source: 'zkops data doctor',
   },
 } as const satisfies FindingCatalogue

@@ -50,7 +50,7 @@ const ACTIONS = {
   repair: {
     remedyFlags: '',
     onHost:
-      'run "zkops data doctor FILES" and the repair that it proposes. Start the server once the doctor exits with 0',
+      'run "zkops data doctor FILES" and the repair that it proposes. Start the server once data doctor exits with 0',
   },
 } as const
 

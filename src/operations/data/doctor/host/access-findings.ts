@@ -43,7 +43,7 @@ export function mismatchFindings(
     .map(({ path }) => path)
   if (undecidedPaths.length === 0) return []
   const message = `${assumption}; its access to this path depends on groups or an ACL`
-  return [blockedPathsFinding(undecidedPaths, uid, message, `Run the doctor as uid ${uid}.`)]
+  return [blockedPathsFinding(undecidedPaths, uid, message, `Run data doctor as uid ${uid}.`)]
 }
 
 function blockedPathsFinding(paths: readonly string[], uid: number, message: string, remedy: string): Finding {

@@ -41,7 +41,7 @@ const NOT_JUDGED: AccessJudgement = { user: undefined, directories: [], obstacle
 export function judgeAccess(trial: Trial, options: AccessOptions): AccessJudgement {
   if (options.remote === undefined) return judgeLocalAccess(trial, options)
   if (options.user !== undefined) {
-    throw new ZkopsError('usage', '--user cannot be used with --member: run the doctor on the member')
+    throw new ZkopsError('usage', '--user cannot be used with --member: run data doctor on the member')
   }
   return judgeRemoteAccess(trial, options.remote.survey)
 }
