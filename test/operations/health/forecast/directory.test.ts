@@ -1,9 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Forecast } from '../../../../src/operations/health/forecast/forecast.ts'
 import { forecast } from '../../../../src/operations/health/forecast/run.ts'
+import * as figures from '../../../../src/operations/health/forecast/snapshot-figures.ts'
+import { ZkopsError } from '../../../../src/support/errors.ts'
 import { noProgress } from '../../../../src/support/progress.ts'
 import { expectValid } from '../../../helpers/assertions/schema.ts'
 import { create, log, writeOldFile } from '../../../helpers/builders/log.ts'
@@ -127,4 +129,21 @@ test('an empty directory gives only a disk forecast', async () => {
   const { forecasts, unseen } = await look(join(stage, 'empty'))
   expect(forecasts.map(({ what }) => what)).toEqual(['disk'])
   expect(unseen.map(({ what }) => what)).toEqual(['zxid', 'sequence', 'heap', 'certificate'])
+})
+
+test('an older snapshot that cannot be read is skipped, but an interruption ends the forecast', async () => {
+  const directory = place('older', { counter: 1000, grown: 500, sequence: 5000, sequenceGrown: 1000 })
+  const { snapshotFigures } = figures
+  let code = 'input.unreadable'
+  // A MOCK of the failure. Only the older snapshot is read with paths.
+  const mock = vi
+    .spyOn(figures, 'snapshotFigures')
+    .mockImplementation((file, options, paths) =>
+      paths ? Promise.reject(new ZkopsError(code, 'failed')) : snapshotFigures(file, options),
+    )
+  onTestFinished(() => mock.mockRestore())
+
+  expect(of((await look(directory)).forecasts, 'sequence')).toMatchObject({ value: 5000, perDay: null })
+  code = 'interrupted'
+  await expect(look(directory)).rejects.toMatchObject({ code })
 })
