@@ -63,14 +63,6 @@ export function precheckMessage({ check, detail }: { readonly check: string; rea
   return `${check}: ${detail}`
 }
 
-/** The phrases by which a note on passed checks says that one left something out. That check is not counted. */
-export const LIMITS = {
-  notCompared: 'not compared',
-  notDetectable: 'cannot be detected',
-} as const
-
-export const statesLimit = (text: string): boolean => Object.values(LIMITS).some((limit) => text.includes(limit))
-
 /** The notes on what an undo of a change to znodes cannot restore. They are the same in every plan. */
 export const UNDO_LIMITS = {
   deleted: 'An undo restores values, ACLs and sequence counters, but not zxids, times or versions.',

@@ -7,7 +7,7 @@ import { hostKind } from '../../config/topology.ts'
 import { isLocalHost } from '../../hosts/member-host.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { clock } from '../../support/clock.ts'
-import { LIMITS, reasonText } from '../../support/plan-phrases.ts'
+import { reasonText } from '../../support/plan-phrases.ts'
 import { judgeLinks, masterFaults } from './judge-links.ts'
 import { type PathOptions, probeMember } from './member-links.ts'
 import { misdirectedLinks } from './misdirected.ts'
@@ -17,7 +17,7 @@ import { nameFaults } from './path-names.ts'
 /** The value of --accept that overrides a refusal. */
 export const BLOCKED_PATH = 'blocked-path'
 
-export const IDLE_CAVEAT = `a firewall that rejects connections to an idle quorum port ${LIMITS.notDetectable}`
+export const IDLE_CAVEAT = 'a firewall that rejects connections to an idle quorum port cannot be detected'
 
 const FIRST_TIMEOUT_MS = 2000
 const RETRY_MS = 1000

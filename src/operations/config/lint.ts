@@ -117,11 +117,10 @@ function resultOf(parsed: ParsedFiles, findings: readonly Finding[], ignore: Rea
     serverError: rejection?.serverError ?? null,
     files: allFiles.map(({ member }) => member.file),
     verdicts: loadedFiles.flatMap(({ member }) =>
-      [...verdicts.get(member)!].map(([zookeeper, { accepted, serverError }]) => ({
+      [...verdicts.get(member)!].map(([zookeeper, { lacksMyid: _, ...rest }]) => ({
         file: member.file,
         zookeeper,
-        accepted,
-        serverError,
+        ...rest,
       })),
     ),
     findings: mergeConsequences(suppression.findings),

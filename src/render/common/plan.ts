@@ -3,7 +3,7 @@
 import { hex64 } from '../../support/bigint.ts'
 import type { ChangeResult, JudgedPlan, Plan, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import { clausesOf, NOTHING_TO_UNDO, PASSED_NOTE, statesLimit, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
+import { clausesOf, NOTHING_TO_UNDO, PASSED_NOTE, UNCHECKED_NOTE } from '../../support/plan-phrases.ts'
 import { plural } from '../../support/plural.ts'
 import { checksText, withoutLabels } from './checks.ts'
 import { findingsText } from './findings.ts'
@@ -75,7 +75,7 @@ function noteLines(notes: readonly string[], setupFindings: readonly Finding[], 
   if (style.verbose) return notes.map(line)
   const passedNotes = notes.filter((note) => note.startsWith(PASSED_NOTE))
   const gapNotes = notes.filter((note) => note.startsWith(UNCHECKED_NOTE) && isGapNote(note))
-  const passedCount = passedNotes.flatMap(clausesOf).filter((clause) => !statesLimit(clause)).length
+  const passedCount = passedNotes.flatMap(clausesOf).length
   const unchecked = [
     ...gapNotes.flatMap(gapsIn).flatMap(uncheckedFor),
     ...setupFindings.map(({ code, message }) => ({ subject: SETUP_FINDINGS[code]!, gap: gapsIn(message)[0] })),

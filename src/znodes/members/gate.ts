@@ -5,7 +5,6 @@ import { memberKey } from '../../ensemble/overview.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hex64 } from '../../support/bigint.ts'
-import { LIMITS } from '../../support/plan-phrases.ts'
 import { compareMembers, type MemberComparison } from './compare.ts'
 import { dataFindings } from './findings.ts'
 import { TREES_COMMAND } from './remedies.ts'
@@ -49,7 +48,7 @@ export function checkResultFor(
   const { verdict, zxid, examined, outliers } = comparison.verdict
   const noOutliers = { differing: [], resolvesDivergence: false }
   if (verdict === 'same') {
-    const caveat = examined.acls ? '' : `; ACLs were ${LIMITS.notCompared}`
+    const caveat = examined.acls ? '' : '; ACLs were not compared'
     const detail = `equal up to ${hex64(zxid!)}${caveat}`
     return { answer: 'yes', detail, ...noOutliers }
   }

@@ -53,7 +53,7 @@ test('a purge names its files, or the range of many', () => {
 })
 
 test('a plan counts the checks that passed and shows its other notes', () => {
-  const notes = ['checked: one; two (a; b)', 'not checked: three', 'checked: four; a firewall cannot be detected']
+  const notes = ['checked: one; two (a; b)', 'not checked: three', 'checked: four (a firewall cannot be detected)']
   const noted = { ...planned, plan: { ...planned.plan, notes } }
   expect(planText(noted, style).match(/(?<=note: {2}).*/g)).toEqual([
     'not checked: three',

@@ -13,7 +13,7 @@ import {
 import { predatesConfig } from '../../../hosts/survey/next-start.ts'
 import { refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { clauseList, PASSED_NOTE, UNCHECKED_NOTE } from '../../../support/plan-phrases.ts'
+import { PASSED_NOTE, reasonText, UNCHECKED_NOTE } from '../../../support/plan-phrases.ts'
 import { plural } from '../../../support/plural.ts'
 import { rollFinding } from '../findings.ts'
 import type { Surveys } from '../members/member-facts.ts'
@@ -140,7 +140,7 @@ function notesOf({ passed, unchecked }: PathReport): readonly string[] {
   const notes: string[] = []
   if (passed.length > 0) {
     const probed = `${plural(passed.length, 'path')} to the ${ports}`
-    notes.push(`${PASSED_NOTE}${clauseList([probed, IDLE_CAVEAT])}`)
+    notes.push(`${PASSED_NOTE}${probed} ${reasonText(IDLE_CAVEAT)}`)
   }
   if (unchecked.size > 0) notes.push(`${UNCHECKED_NOTE}the paths to the ${ports} from ${uncheckedText(unchecked)}`)
   return notes

@@ -59,15 +59,11 @@ export class ComposeDeployment implements Deployment {
   jobSteps({ options: { extras, name, backup, mailTo }, files, pending, isUpdate }: PendingJobs): string[] {
     const { directory } = this.#inputs.output
     const schedulers = extras.filter((extra) => extra === 'cron' || extra === 'timer')
-    if (schedulers.length === 0) return jobSteps(files, [], directory, pending)
+    const needsEngineJobs = schedulers.length > 0
+    const ownFiles = needsEngineJobs ? files.filter((file) => !isEnsembleJob(file)) : files
+    const otherSteps = jobSteps(ownFiles, [], directory, pending)
+    if (!needsEngineJobs || isUpdate) return otherSteps
 
-    const otherSteps = jobSteps(
-      files.filter((file) => !isEnsembleJob(file)),
-      [],
-      directory,
-      pending,
-    )
-    if (isUpdate) return otherSteps
     const flags = [
       ...['--inventory', join(directory, INVENTORY_NAME), '--name', name, '--with', ...schedulers],
       ...(backup === undefined ? [] : repositoryOf(backup).args),

@@ -2,6 +2,13 @@
 
 import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
+import {
+  ARCHIVER_PATCH,
+  archiverSource,
+  type BackupTarget,
+  POD_BACKUP_DIRECTORY,
+  repositoryOf,
+} from '../extras/backup-jobs.ts'
 import { firstStartPath } from '../extras/first-start.ts'
 import { jobSteps } from '../extras/job-steps.ts'
 import { MANIFESTS } from '../extras/kubernetes.ts'
@@ -24,7 +31,6 @@ import {
   survivesRestart,
   volumeSteps,
 } from './deployment.ts'
-import { podBackupSteps } from './pod-backup-steps.ts'
 
 /** The rolling update of a StatefulSet replaces one pod at a time. */
 export class KubernetesDeployment implements Deployment {
@@ -63,10 +69,8 @@ export class KubernetesDeployment implements Deployment {
   }
 
   jobSteps({ options: { name, backup }, files, pending }: PendingJobs): string[] {
-    return [
-      ...(backup === undefined ? [] : podBackupSteps(this.#inputs, name, backup, pending)),
-      ...jobSteps(files, [], this.#inputs.output.directory, pending),
-    ]
+    const backupSteps = backup === undefined ? [] : this.#backupSteps(name, backup, pending)
+    return [...backupSteps, ...jobSteps(files, [], this.#inputs.output.directory, pending)]
   }
 
   install(): string[] {
@@ -185,6 +189,26 @@ export class KubernetesDeployment implements Deployment {
 
   #checkStep(): string {
     return `Check the ensemble: ${shell('zkops', 'health', 'check', ...this.target)}`
+  }
+
+  /** Starts the archivers and the CronJobs. */
+  #backupSteps(ensemble: string, backup: BackupTarget, pending: readonly string[]): string[] {
+    if (!pending.some((name) => name.startsWith(POD_BACKUP_DIRECTORY))) return []
+    const schedule = `Schedule the checks of the backups: ${this.#kubectl} apply -f ${this.#path(POD_BACKUP_DIRECTORY)}`
+    if (!pending.includes(ARCHIVER_PATCH)) return [schedule]
+
+    const storage =
+      repositoryOf(backup).directory === null
+        ? `Put any AWS_* variables into the Secret ${ensemble}-backup`
+        : `Create the claim ${ensemble}-backup, which all pods must be able to mount`
+    const patch = `${this.#kubectl} patch statefulset ${this.#name} --patch-file ${this.#path(ARCHIVER_PATCH)}`
+    const create = `zkops backup create ${archiverSource(this.#inputs.generated[0]!.paths, backup).join(' ')}`
+    return [
+      `${storage}, and provide the image zkops:local (see "zkops help kubernetes").`,
+      `Add the archivers: ${patch} && ${this.#awaitRollout}`,
+      `Create the repository (add --recipient to encrypt it): ${this.#kubectl} exec ${this.#name}-0 -c backup -- ${create}`,
+      schedule,
+    ]
   }
 
   #path(file: string): string {

@@ -32,6 +32,7 @@ export function installSteps(
   { output, name, backup }: StepOptions,
 ): readonly string[] {
   const isOfMember = (file: NewFile): boolean => [...hosts, ...unread].some((host) => isOnHost(file, host))
+  const namesForMonitor = files.filter((file) => !isOfMember(file)).map((file) => file.name)
   return [
     ...(backup === undefined ? [] : [repositoryStep(hosts[0]!, backup)]),
     ...hosts.flatMap((host) => hostSteps(host, jobsIn(files), output)),
@@ -39,12 +40,7 @@ export function installSteps(
     ...(backup === undefined ? [] : unsharedSteps(hosts.slice(1), backup)),
     ...unreadSteps(unread),
     ...singleHostSteps(files, [...hosts, ...unread]),
-    ...jobSteps(
-      files,
-      [],
-      output,
-      files.filter((file) => !isOfMember(file)).map((file) => file.name),
-    ),
+    ...jobSteps(files, [], output, namesForMonitor),
     ...nagiosSteps(files, output, name),
   ]
 }
