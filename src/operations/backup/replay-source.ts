@@ -39,12 +39,6 @@ interface ReplayFiles {
   readonly purged: string | undefined
 }
 
-/** Links to the files of one replay, in a temporary directory. */
-interface Links {
-  readonly directories: ReplayDirectories
-  remove(): Promise<void>
-}
-
 /** Returns undefined to defer the replay until the end. */
 type StartEarly = (link: () => Promise<ReplayDirectories>, bytes: number) => Promise<EarlyReplay | undefined>
 
@@ -128,8 +122,7 @@ export class SourceReplay {
     if (files.purged !== undefined) return undefined
     const bytes = files.paths.values().reduce((sum, path) => sum + (statOf(path)?.size ?? 0), 0)
     await using resources = new AsyncDisposableStack()
-    const link = async () => resources.adopt(await linkFiles(files), (links) => links.remove()).directories
-    const replay = await this.#startEarly(link, bytes)
+    const replay = await this.#startEarly(() => linkFiles(files, resources), bytes)
     if (replay === undefined) return undefined
     resources.defer(() => replay.stop())
     return { replay, snapshot: listing.snapshots.at(-1), resources: resources.move() }
@@ -159,18 +152,16 @@ export class SourceReplay {
     request: Omit<ReplayRequest, keyof ReplayDirectories>,
     run: typeof replay,
   ): Promise<VerificationResult> {
-    let links: Links | undefined
+    await using resources = new AsyncDisposableStack()
     try {
       const files = await openFiles(this.#source, snapshots, listing)
       if (files.purged !== undefined) return skippedResult(`${files.purged} was purged before it could be replayed`)
-      links = await linkFiles(files)
-      return toVerificationResult(await run({ ...request, ...links.directories }), snapshots.at(-1)?.zxid ?? 0n)
+      const directories = await linkFiles(files, resources)
+      return toVerificationResult(await run({ ...request, ...directories }), snapshots.at(-1)?.zxid ?? 0n)
     } catch (error) {
       if (isDiskFull(error) || isCode(error, 'stopped.output')) return skippedResult('cannot write to TMPDIR')
       if (!isKind(error, 'input')) throw error
       return skippedResult('the files changed or could not be replayed')
-    } finally {
-      await links?.remove()
     }
   }
 }
@@ -189,17 +180,14 @@ async function openFiles(source: Source, snapshots: readonly SourceFile[], listi
   return { paths, purged: undefined }
 }
 
-/** The calls are synchronous, because with thousands of logs a trip to the thread pool costs more than each of them. */
-async function linkFiles({ paths }: ReplayFiles): Promise<Links> {
+/** Links the files in a temporary directory, which lasts as long as `resources`. */
+async function linkFiles({ paths }: ReplayFiles, resources: AsyncDisposableStack): Promise<ReplayDirectories> {
   const { directory, remove } = await temporaryDirectory('zkops-backup-')
-  try {
-    for (const [{ name }, path] of paths) symlinkSync(path, join(directory, name))
-  } catch (error) {
-    await remove()
-    throw error
-  }
+  resources.defer(remove)
+  // With thousands of logs, a trip to the thread pool costs more than each of these calls.
+  for (const [{ name }, path] of paths) symlinkSync(path, join(directory, name))
   const hasLogs = paths.keys().some(({ kind }) => kind === 'log')
-  return { directories: { snapshots: [directory], logs: hasLogs ? [directory] : [] }, remove }
+  return { snapshots: [directory], logs: hasLogs ? [directory] : [] }
 }
 
 function toVerificationResult({ proof, findings }: ReplayResult, fromZxid: bigint): VerificationResult {

@@ -16,7 +16,7 @@ import { dataEntries } from '../../../datadir/startup/data-entries.ts'
 import { timeAtZxid, type ZxidTime, zxidTimes } from '../../../datadir/startup/zxid-times.ts'
 import { openInput } from '../../../input/open.ts'
 import { diskSize } from '../../../io/disk-size.ts'
-import { ignoreKinds, isKind, ZkopsError } from '../../../support/errors.ts'
+import { ignoreKinds, ZkopsError } from '../../../support/errors.ts'
 import { fileSystemOf } from '../../../support/free-space.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { HEAP_SHARE, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
@@ -103,11 +103,9 @@ async function currentTree(paths: DataLocation, options: ReadSnapshotOptions): P
   const withReplay = [paths.logs]
   const withoutReplay: string[] = []
   for (const logs of [withReplay, withoutReplay]) {
-    try {
-      return (await usableSnapshot({ ...options, kind: 'directory', location: paths.snapshots, logs })).snapshot
-    } catch (error) {
-      if (!isKind(error, 'input')) throw error
-    }
+    const request = { ...options, kind: 'directory', location: paths.snapshots, logs } as const
+    const usable = await usableSnapshot(request).catch(ignoreKinds('input'))
+    if (usable !== undefined) return usable.snapshot
   }
   return null
 }
