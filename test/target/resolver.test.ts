@@ -1,9 +1,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { completeText } from '../../src/cli/advice/complete.ts'
 import { otherHostsText, otherMembersText } from '../../src/cli/advice/other-members.ts'
+import { observeFound } from '../../src/ensemble/observe-target.ts'
+import * as observation from '../../src/net/observe/ensemble.ts'
+import { membershipOf } from '../../src/net/observe/membership.ts'
 import { NEEDS_HOSTS } from '../../src/support/advice.ts'
 import { findDefaultInput, findTargetInput } from '../../src/target/default-input.ts'
 import { describeTarget } from '../../src/target/describe.ts'
@@ -184,8 +187,11 @@ test.each([
 ])('the way to the members of %s follows their host names', async (_, flags, host, address) => {
   writeFileSync(file, inventoryOf(['zk1']).replace('"exec":"ssh {host}",', ''))
   const resolver = resolverWith()
-  const found = await resolver.live(flags)
-  found.onHosts(['zk', host])
+  // A MOCK of the query, in which only the membership has the name.
+  const membership = membershipOf([`server.1=${host}:2888:3888`], 'conf')
+  const query = vi.spyOn(observation, 'observeEnsemble').mockResolvedValue({ members: [], membership })
+  onTestFinished(() => query.mockRestore())
+  await observeFound(await resolver.live(flags), {})
   const advice = completeText(NEEDS_HOSTS, { ...RUNS.port, ...resolver.access, selection: resolver.selection })
   expect(advice).toContain(`--connect ${address} `)
   expect(advice.includes('--sudo')).toBe(address.startsWith('ssh'))

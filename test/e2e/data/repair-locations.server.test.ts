@@ -192,7 +192,7 @@ describe.skipIf(!mayMount)('with mounts', () => {
     expect((await run('mount', ['-o', 'remount,ro', dir])).exitCode).toBe(0)
     const { exitCode, json: said } = await repair(dir)
     // the doctor sees that a server could not write either
-    expect([5, 6], JSON.stringify(said)).toContain(exitCode)
+    expect([exitCode, said.refused?.code], JSON.stringify(said)).toEqual([5, 'refused.output'])
     expectSame(fileStates(dir), before)
     // no change of permissions helps
     const [remedy] = (await json(['data', 'doctor', dir])).json.remedies
@@ -223,7 +223,7 @@ test.skipIf(!isRoot)('another user: changes nothing and reports why', async () =
     { env: { HOME: root } },
   )
   // the service's user has to be the one that repairs
-  expect([5, 6], `${stdout}${stderr}`).toContain(exitCode)
+  expect([exitCode, JSON.parse(stdout).refused?.code], stdout + stderr).toEqual([5, 'refused.other-user'])
   expectSame(fileStates(dir), before)
   // where everybody may write, files would change hands
   for (const place of [dir, join(dir, 'version-2')]) chmodSync(place, 0o777)

@@ -65,7 +65,7 @@ test('a plan counts the checks that passed and shows its other notes', () => {
 test('after a change, failures come first, and only checks that passed completely are counted', () => {
   const verified = [
     { check: 'a', ok: true, detail: 'fine' },
-    { check: 'b', ok: true, detail: 'fine on server 1; not checked on servers 2' },
+    { check: 'b', ok: true, detail: 'fine on server 1; not checked on servers 2', isNotable: true },
     { check: 'c', ok: null, detail: 'no answer' },
     { check: 'd', ok: false, detail: 'wrong' },
   ]
