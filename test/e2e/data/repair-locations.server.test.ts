@@ -223,7 +223,7 @@ test.skipIf(!isRoot)('another user: changes nothing and reports why', async () =
     { env: { HOME: root } },
   )
   // the service's user has to be the one that repairs
-  expect([exitCode, JSON.parse(stdout).refused?.code], stdout + stderr).toEqual([5, 'refused.other-user'])
+  expect([exitCode, JSON.parse(stdout).refused?.code], stdout + stderr).toEqual([5, 'refused.output'])
   expectSame(fileStates(dir), before)
   // where everybody may write, files would change hands
   for (const place of [dir, join(dir, 'version-2')]) chmodSync(place, 0o777)
