@@ -111,12 +111,8 @@ async function examineTargetUnit(
 }
 
 function controlWithoutUnit(derived: Derived, survey: Survey, subject: Subject): Partial<Supervisor> {
-  const actions = withPidFileGuard(
-    writtenFirst(subject, derived),
-    stalePidFile(survey, subject.responds),
-    'required',
-    subject,
-  )
+  const pidFile = stalePidFile(survey, subject.responds)
+  const actions = withPidFileGuard(writtenFirst(subject, derived), pidFile, 'required', subject)
   return { ...actions, ...doubtOf(derived), obstacle: derived.obstacle }
 }
 
@@ -131,13 +127,9 @@ function controlThroughUnit(
   const rootRestart = call('systemctl', 'restart', facts.name)
   const derived = isDerived ? onlyForRoot(survey, facts.name, unitActions(facts, subject), rootRestart) : {}
 
+  const pidFile = stalePidFile(survey, subject.responds)
   // Each line adds its work around the actions of the line before. A unit may not use the pid file.
-  let actions = withPidFileGuard(
-    writtenFirst(subject, derived),
-    stalePidFile(survey, subject.responds),
-    'optional',
-    subject,
-  )
+  let actions = withPidFileGuard(writtenFirst(subject, derived), pidFile, 'optional', subject)
   if (survey.state === 'absent') actions = withStopOfExited(facts, actions)
   actions = withUnitState(facts, actions, subject)
   if (dependentsStart !== null) actions = withDependents(facts, actions, dependentsStart, subject)

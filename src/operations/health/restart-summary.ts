@@ -36,7 +36,7 @@ export function pendingOf(member: ObservedMember, { local, nextStarts }: HealthV
 }
 
 /** A check inside a pod sees the files of its server, but not the objects from which the next pod is made. */
-const isUnexaminedPod = (member: ObservedMember, { pods }: HealthView): boolean =>
+export const isUnexaminedPod = (member: ObservedMember, { pods }: HealthView): boolean =>
   podAddressOf(member.address.host) !== undefined && !pods?.has(memberKey(member))
 
 export function restartSummary(view: HealthView): RestartSummary {

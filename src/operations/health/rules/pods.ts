@@ -4,12 +4,12 @@ import { memberKey } from '../../../ensemble/overview.ts'
 import { isServing } from '../../../ensemble/stop/forced-snapshot.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import type { Pod } from '../../../net/platform/kubernetes-objects.ts'
-import { podAddressOf } from '../../../net/platform/pod-host.ts'
 import { isSettled, latestStartMs, unreadyServices } from '../../../net/platform/pod-readiness.ts'
 import type { PodReport } from '../../../net/platform/pod-reports.ts'
 import { unreadyState } from '../../../net/platform/pod-state.ts'
 import { isReady } from '../../../net/platform/pod-troubles.ts'
 import { allOf, memberNeed } from '../coverage.ts'
+import { isUnexaminedPod } from '../restart-summary.ts'
 import { type Issue, memberRule, metric, type Rule, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -20,9 +20,7 @@ const podsOf = (view: HealthView): readonly Pod[] => view.members.flatMap((membe
 /** Requires `hasData` of every member that is a pod and responds. */
 const podNeed = (hasData: (report: PodReport) => boolean): Rule['needs'] =>
   allOf(
-    memberNeed('pod', (member, view) => {
-      return !member.answer || reportOf(member, view) !== undefined || podAddressOf(member.address.host) === undefined
-    }),
+    memberNeed('pod', (member, view) => !member.answer || !isUnexaminedPod(member, view)),
     memberNeed('role', (member, view) => {
       const report = reportOf(member, view)
       return !member.answer || report === undefined || hasData(report)
