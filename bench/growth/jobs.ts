@@ -91,13 +91,16 @@ function jobOf(command: ManifestCommand, options: readonly Option[], inTerminal:
     if (command.flags[name]!.type === 'boolean') return [`--${name}`]
     return (value === undefined ? valueFor(values, command, name) : [value]).map((one) => `--${name}=${one}`)
   }
+  // "log session --list" takes no session.
+  const listsSessions = options.some(([name]) => name === 'list')
+  const argumentNames = Object.keys(command.args).filter((name) => !(listsSessions && name === 'session'))
   const labels = options.map((option) => `--${option.join(' ')}`)
   return {
     name: [...words, ...labels, ...(inTerminal ? ['in a terminal'] : [])].join(' '),
     inTerminal,
     argv: (values) => [
       ...words,
-      ...Object.keys(command.args).flatMap((name) => valueFor(values, command, `<${name}>`)),
+      ...argumentNames.flatMap((name) => valueFor(values, command, `<${name}>`)),
       ...allOptions.flatMap((option) => flagArguments(values, option)),
     ],
   }

@@ -27,7 +27,7 @@ const FILTERS: Values = {
   type: 'delete',
   kind: 'ephemeral',
   acl: 'digest',
-  match: '*7',
+  match: '/**/*7',
   data: 'leader',
   'min-bytes': '900',
   'max-bytes': '20',
