@@ -120,7 +120,7 @@ async function firstZxidIn(file: string): Promise<bigint | undefined> {
   const stats = file === '-' ? undefined : await stat(file).catch(() => undefined)
   if (!stats?.isFile()) return undefined
   const head = Buffer.alloc(LOG_HEADER_BYTES + FIELD.zxid + LONG_BYTES)
-  const source = await openSource(file).catch(() => undefined)
+  await using source = await openSource(file).catch(() => undefined)
   if (source === undefined) return undefined
   try {
     const filled = await readFully(source.read, head)
@@ -129,8 +129,6 @@ async function firstZxidIn(file: string): Promise<bigint | undefined> {
   } catch {
     // The error is reported when the log is read.
     return undefined
-  } finally {
-    await source.close()
   }
 }
 

@@ -38,7 +38,7 @@ export interface NewDirectory {
    */
   commit(signal: AbortSignal): Promise<void>
   /** Removes what was written, unless it was committed. */
-  dispose(): Promise<void>
+  [Symbol.asyncDispose](): Promise<void>
 }
 
 /** Large enough that writing it takes longer than the fixed cost of a sync. */
@@ -113,7 +113,7 @@ class StagedDirectory implements NewDirectory {
     })
   }
 
-  async dispose(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(this.pendingSyncs)
     try {
       if (this.isCommitted) await removeTree(this.temporary)
@@ -180,14 +180,10 @@ export async function fillDirectory<T>(
   { output, signal }: { readonly output: string; readonly signal: AbortSignal },
   fill: (directory: NewDirectory) => Promise<T>,
 ): Promise<T> {
-  const directory = await newDirectory(output, PRIVATE)
-  try {
-    const result = await fill(directory)
-    await directory.commit(signal)
-    return result
-  } finally {
-    await directory.dispose()
-  }
+  await using directory = await newDirectory(output, PRIVATE)
+  const result = await fill(directory)
+  await directory.commit(signal)
+  return result
 }
 
 /**

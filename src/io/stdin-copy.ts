@@ -13,13 +13,11 @@ export async function spoolStdin(paths: readonly string[], signal: AbortSignal):
   const { directory } = await temporaryDirectory('zkops-stdin-')
   const file = join(directory, 'stdin')
   const keepCompressed = true
-  const source = await openSource('-', signal, keepCompressed)
+  await using source = await openSource('-', signal, keepCompressed)
   try {
     await writeFile(file, readChunks(source.read), { flag: 'wx', mode: 0o600 })
   } catch (error) {
     throw temporaryError(error, dirname(directory))
-  } finally {
-    await source.close()
   }
   readStdinFrom(file)
 }

@@ -7,8 +7,8 @@ import { systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
 import { temporaryParent } from '../support/free-space.ts'
 import { cleanUpAfterExit } from '../support/watchdog.ts'
 
-/** A directory that is deleted by `remove`, when zkops exits, or by the watchdog if zkops is killed. */
-export interface TemporaryDirectory {
+/** A directory that is deleted by `remove` or `using`, when zkops exits, or by the watchdog if zkops is killed. */
+export interface TemporaryDirectory extends AsyncDisposable {
   readonly directory: string
   remove(): Promise<void>
 }
@@ -52,12 +52,10 @@ export async function temporaryDirectory(prefix: string, parent = temporaryParen
   directories.add(directory)
   // Removing the listener first keeps it from being registered twice.
   process.off('exit', removeAll).once('exit', removeAll)
-  return {
-    directory,
-    async remove() {
-      directories.delete(directory)
-      await rm(directory, { recursive: true, force: true })
-      release()
-    },
+  const remove = async (): Promise<void> => {
+    directories.delete(directory)
+    await rm(directory, { recursive: true, force: true })
+    release()
   }
+  return { directory, remove, [Symbol.asyncDispose]: remove }
 }

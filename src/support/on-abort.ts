@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events'
 
 /** Calls `listener` on abort. Queries to all members share one signal, so Node's listener leak warning is disabled. */
-export function onAbort(signal: AbortSignal | undefined, listener: () => void): void {
-  if (signal === undefined) return
-  setMaxListeners(0, signal)
-  signal.addEventListener('abort', listener)
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): Disposable {
+  if (signal !== undefined) setMaxListeners(0, signal)
+  signal?.addEventListener('abort', listener)
+  return { [Symbol.dispose]: () => signal?.removeEventListener('abort', listener) }
 }
 
 /** Rejects with the signal's reason as soon as it fires. `work` is then abandoned, so it must have no lasting effects. */

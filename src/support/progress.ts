@@ -23,3 +23,9 @@ export const noProgress: Progress = {
   step() {},
   finish() {},
 }
+
+/** Starts a phase that ends with the scope of `using`. */
+export function startPhase(progress: Progress, ...phase: Parameters<Progress['start']>): Disposable {
+  progress.start(...phase)
+  return { [Symbol.dispose]: () => progress.finish() }
+}

@@ -30,7 +30,7 @@ async function writeLarge(): Promise<void> {
     })
     await directory.commit(signal)
   } finally {
-    await directory.dispose()
+    await directory[Symbol.asyncDispose]()
   }
 }
 

@@ -112,7 +112,7 @@ test('a second writer is refused, and a writer whose files were discarded publis
   await discardStaging(first.temporary)
   await expect(first.write('version-2/snapshot.1', async () => {})).rejects.toMatchObject({ code: 'stopped.output' })
   await expect(first.commit(signal)).rejects.toMatchObject({ code: 'stopped.output' })
-  await first.dispose()
+  await first[Symbol.asyncDispose]()
   expect(contents(volume)).toEqual(['lost+found'])
 })
 
@@ -122,7 +122,7 @@ test('a file that appears in the output in the meantime is not replaced', async 
   await output.write('myid', (write) => write(Buffer.from('1')))
   writeFileSync(join(volume, 'myid'), '2')
   await expect(output.commit(signal)).rejects.toMatchObject({ code: 'refused.target-exists' })
-  await output.dispose()
+  await output[Symbol.asyncDispose]()
   expect(contents(volume)).toEqual(['lost+found', `myid ${btoa('2')}`])
 })
 

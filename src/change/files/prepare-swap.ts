@@ -50,7 +50,7 @@ export async function prepareSwap(
   await removeLeftovers(join(root, UNDO_DIRECTORY), PARTIAL_BUNDLE)
   const time = new Date().toISOString()
   const id = bundleId(kind, time)
-  const directory = await newDirectory(join(root, UNDO_DIRECTORY, id))
+  await using directory = await newDirectory(join(root, UNDO_DIRECTORY, id))
   try {
     const entries: BundleEntry[] = []
     for (const [i, change] of changes.entries()) {
@@ -74,8 +74,6 @@ export async function prepareSwap(
     return { ...bundle, id, directory: realPathForWrite(join(root, UNDO_DIRECTORY, id)) }
   } catch (error) {
     throw writeError(error, join(root, UNDO_DIRECTORY), UNWRITABLE_HINT)
-  } finally {
-    await directory.dispose()
   }
 }
 

@@ -43,7 +43,7 @@ export async function* pathHistories(
   laterUndos: readonly ZnodeJournal[],
   signal: AbortSignal,
 ): AsyncGenerator<PathHistory> {
-  const index = new UndoIndex(change)
+  using index = new UndoIndex(change)
   for (const journal of [change, ...laterUndos]) {
     for await (const batch of loggedBatches(journal, signal)) index.addBatch(journal, batch)
   }
@@ -51,18 +51,14 @@ export async function* pathHistories(
   const { paths } = index
   // The sort is stable, so within one path the change's own entries stay before the entries of later undos.
   const sortedEntries = Array.from(paths.keys()).sort((a, b) => comparePaths(paths[a]!, paths[b]!))
-  try {
-    let cursor = 0
-    while (cursor < sortedEntries.length) {
-      const history: GrowingHistory = { path: paths[sortedEntries[cursor]!]!, writes: [], later: [], bytes: 0 }
-      while (cursor < sortedEntries.length && paths[sortedEntries[cursor]!] === history.path) {
-        index.readInto(history, sortedEntries[cursor]!)
-        cursor++
-      }
-      if (history.writes.length > 0) yield history
+  let cursor = 0
+  while (cursor < sortedEntries.length) {
+    const history: GrowingHistory = { path: paths[sortedEntries[cursor]!]!, writes: [], later: [], bytes: 0 }
+    while (cursor < sortedEntries.length && paths[sortedEntries[cursor]!] === history.path) {
+      index.readInto(history, sortedEntries[cursor]!)
+      cursor++
     }
-  } finally {
-    index.close()
+    if (history.writes.length > 0) yield history
   }
 }
 
@@ -113,15 +109,15 @@ class UndoIndex {
     const { file, zxid } = batches[positions[fieldsStart + BATCH]!]!
     if (file !== ownFile && history.writes.length === 0) return
 
-    if (!descriptors.has(file)) descriptors.set(file, openSync(file, 'r'))
+    const descriptor = descriptors.getOrInsertComputed(file, () => openSync(file, 'r'))
     const line = Buffer.allocUnsafe(positions[fieldsStart + LENGTH]!)
-    readSync(descriptors.get(file)!, line, 0, line.length, positions[fieldsStart + OFFSET]!)
+    readSync(descriptor, line, 0, line.length, positions[fieldsStart + OFFSET]!)
     const writeList = file === ownFile ? history.writes : history.later
     writeList.push(Object.assign(JSON.parse(line.toString()) as UndoEntry, { zxid }))
     history.bytes += line.length
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     for (const descriptor of this.descriptors.values()) closeSync(descriptor)
   }
 

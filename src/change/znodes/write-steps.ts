@@ -5,6 +5,7 @@
  */
 
 import type { Check } from '../../support/change.ts'
+import { startPhase } from '../../support/progress.ts'
 import type { ChangeStep, Halt } from '../ensemble/runner.ts'
 import { CounterAdvancer } from './advance.ts'
 import type { ZnodeWork } from './apply.ts'
@@ -76,23 +77,15 @@ export class WriteSteps {
 
   async #writePhase(phase: Phase, label: string): Promise<void> {
     const { edits, progress } = this.#work
-    progress.start(label, edits.phases[phase].count, 'items')
-    try {
-      await this.#writer.write(edits.read(phase), (done) => progress.update(done))
-    } finally {
-      progress.finish()
-    }
+    using _phase = startPhase(progress, label, edits.phases[phase].count, 'items')
+    await this.#writer.write(edits.read(phase), (done) => progress.update(done))
   }
 
   async #advanceCounters(label: string): Promise<void> {
     const { edits, progress } = this.#work
-    progress.start(label, edits.counters.pairs, 'items')
-    try {
-      await this.#advancer.advance(edits.counters, (done) => progress.update(done))
-      this.#counterChecks = await this.#advancer.verify(edits.counters)
-    } finally {
-      progress.finish()
-    }
+    using _phase = startPhase(progress, label, edits.counters.pairs, 'items')
+    await this.#advancer.advance(edits.counters, (done) => progress.update(done))
+    this.#counterChecks = await this.#advancer.verify(edits.counters)
   }
 
   async #runSecondPass(): Promise<void> {

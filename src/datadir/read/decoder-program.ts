@@ -5,10 +5,12 @@
  * The program runs in its own process group. The group is killed on a timeout, on excessive output, when zkops is
  * interrupted, and after the program exits, in case it left processes running.
  */
+
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { parseJson } from '../../formats/payload/json.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { attempt, interrupted, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { onAbort } from '../../support/on-abort.ts'
 
 export type ProgramDecoded =
   { readonly kind: 'program'; readonly value: unknown } | { readonly kind: 'program'; readonly error: string }
@@ -50,9 +52,8 @@ export async function runDecoder(
     // A process that has left the group may keep the pipes open.
     for (const stream of child.stdio) stream?.destroy()
   }
-  const onAbort = () => stop('interrupted')
-  const timer = setTimeout(() => stop(`timed out after ${timeoutMs / 1000} s`), timeoutMs)
-  signal.addEventListener('abort', onAbort, { once: true })
+  using _timer = setTimeout(() => stop(`timed out after ${timeoutMs / 1000} s`), timeoutMs)
+  using _listener = onAbort(signal, () => stop('interrupted'))
 
   const stdout = collect(child.stdout, MAX_OUTPUT_BYTES, () => stop(`more than ${MAX_OUTPUT_BYTES} bytes of output`))
   const stderr = collect(child.stderr, MAX_STDERR_BYTES, () => {})
@@ -65,8 +66,6 @@ export async function runDecoder(
     if (exit.code === 0) return { kind: 'program', value: parseOutput(stdout()) }
     return failedResult(exit, firstLine(stderr()))
   } finally {
-    clearTimeout(timer)
-    signal.removeEventListener('abort', onAbort)
     killProcessGroup(child)
   }
 }

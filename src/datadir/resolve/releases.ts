@@ -91,15 +91,12 @@ async function firstEvidence(
 ): Promise<Fact<ReleaseLines> | undefined> {
   for (const { file } of files) {
     if (!statOf(file)?.isFile()) continue
-    let source: ByteSource | undefined
     try {
-      source = await openSource(file, signal)
+      await using source = await openSource(file, signal)
       const lines = await releasesOf(source)
       if (lines !== undefined) return inferred(lines, `the format of ${basename(file)}`)
     } catch (error) {
       if (!isKind(error, 'input') && !(error instanceof FormatError)) throw error
-    } finally {
-      await source?.close()
     }
   }
   return undefined

@@ -24,13 +24,9 @@ export async function* batchesOf(
   { settings, signal }: LogScanOptions,
 ): AsyncGenerator<RecordBatch, LogEnd | null> {
   const { createKernel } = await import('../../formats/kernel/create.ts')
-  const source = await openSource(file, signal).catch(() => undefined)
+  await using source = await openSource(file, signal).catch(() => undefined)
   if (source === undefined) return null
-  try {
-    return yield* scanLog(createKernel(), decompressedBytes(source, noProgress).read, { limit: settings.limit })
-  } finally {
-    await source.close()
-  }
+  return yield* scanLog(createKernel(), decompressedBytes(source, noProgress).read, { limit: settings.limit })
 }
 
 /** The zxid of the last intact record in an unopened log, even after damage; null if it has none. */

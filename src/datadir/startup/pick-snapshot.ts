@@ -132,7 +132,7 @@ async function tryLoad(
 ): Promise<LoadedSnapshot | undefined> {
   tree.kernel.reset()
   for (const [session, timeoutMs] of leak.sessions) tree.kernel.addSession(session, timeoutMs)
-  const source = await openSource(file, signal)
+  await using source = await openSource(file, signal)
   try {
     // A server chooses the decompression by the file name.
     if (source.compression !== namedForm) return undefined
@@ -146,7 +146,6 @@ async function tryLoad(
     throw error
   } finally {
     progress.finish()
-    await source.close()
   }
 }
 

@@ -21,19 +21,13 @@ export async function runAsWritten(command: MemberCommand, options: RunOptions):
   let delayText = ''
   const timeoutError = (): ZkopsError =>
     new ZkopsError('server.timeout', `${command.text} did not finish within ${timeoutMs / 1000} s${delayText}`)
-  const timer = setTimeout(() => cancellation.abort(timeoutError()), timeoutMs)
-  const abort = () => cancellation.abort(signal.reason)
-  onAbort(signal, abort)
+  using timer = setTimeout(() => cancellation.abort(timeoutError()), timeoutMs)
+  using _listener = onAbort(signal, () => cancellation.abort(signal.reason))
 
-  try {
-    for (;;) {
-      const result = await runInSession(command, { ...options, signal: cancellation.signal }, spawn, timer)
-      if (result !== 'refused') return result
-      delayText = `, ${SESSION_WAIT}`
-    }
-  } finally {
-    clearTimeout(timer)
-    signal.removeEventListener('abort', abort)
+  for (;;) {
+    const result = await runInSession(command, { ...options, signal: cancellation.signal }, spawn, timer)
+    if (result !== 'refused') return result
+    delayText = `, ${SESSION_WAIT}`
   }
 }
 

@@ -28,38 +28,34 @@ export interface BackupSandboxOptions extends SandboxUpOptions {
 export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<SandboxStatus> {
   const { source, signal, progress } = options
   const { version } = await locate({ version: options.zookeeper, home: options.zookeeperHome, progress, signal })
-  const scratch = await temporaryDirectory('zkops-seed-', tmpdir())
+  await using scratch = await temporaryDirectory('zkops-seed-', tmpdir())
   const output = join(scratch.directory, 'data')
   const request = { signal, progress, output, at: options.at ?? {}, timeline: source.timeline, zookeeper: version }
-  try {
-    const requiredFlags = await withRepository(backupSettings(source), options, async (repository) => {
-      const catalog = await new Catalog(repository).refresh()
-      const { fetched, draft } = await restoredTree(catalog, {
-        ...request,
-        sessions: 'keep',
-        acceptLoss: false,
-        allTheSame: null,
-      })
-      try {
-        if (draft.refused !== null) throw unusable(draft.refused.why)
-        options.onFindings([...fetched.findings, ...draft.findings])
-        const { juteMaxbuffer } = fetched
-        const { zxid, tree } = draft.content
-        // With the marker, a backup of the sandbox cannot be mistaken for the history of the original ensemble.
-        const files = [markerFile(catalog, fetched.timeline, zxid, null)]
-        const content = await withMembership(draft.content, [], fetched.directory)
-        await writeRestored({ content, name: draft.name }, [{ subdirectory: '', files }], { ...request, juteMaxbuffer })
-        // The default heap of a sandbox server holds only small trees.
-        return [heapFlag(treeSizeOf(tree)), ...draft.required.map(flagOf)]
-      } finally {
-        await fetched.remove()
-      }
+  const requiredFlags = await withRepository(backupSettings(source), options, async (repository) => {
+    const catalog = await new Catalog(repository).refresh()
+    const { fetched, draft } = await restoredTree(catalog, {
+      ...request,
+      sessions: 'keep',
+      acceptLoss: false,
+      allTheSame: null,
     })
-    const jvmFlags = [...requiredFlags, ...options.jvmFlags]
-    return await sandboxUp({ ...options, seed: output, isRestored: true, jvmFlags })
-  } finally {
-    await scratch.remove()
-  }
+    try {
+      if (draft.refused !== null) throw unusable(draft.refused.why)
+      options.onFindings([...fetched.findings, ...draft.findings])
+      const { juteMaxbuffer } = fetched
+      const { zxid, tree } = draft.content
+      // With the marker, a backup of the sandbox cannot be mistaken for the history of the original ensemble.
+      const files = [markerFile(catalog, fetched.timeline, zxid, null)]
+      const content = await withMembership(draft.content, [], fetched.directory)
+      await writeRestored({ content, name: draft.name }, [{ subdirectory: '', files }], { ...request, juteMaxbuffer })
+      // The default heap of a sandbox server holds only small trees.
+      return [heapFlag(treeSizeOf(tree)), ...draft.required.map(flagOf)]
+    } finally {
+      await fetched.remove()
+    }
+  })
+  const jvmFlags = [...requiredFlags, ...options.jvmFlags]
+  return await sandboxUp({ ...options, seed: output, isRestored: true, jvmFlags })
 }
 
 function unusable(why: string): ZkopsError {

@@ -29,28 +29,24 @@ export async function treeWithUnsavedData(
   // The latest backup means the last one that was taken. A new one would restore the very damage.
   if (isLatest(options.at) || (await hasReplacedData(live))) return restoredTree(catalog, options)
 
-  const scratch = await temporaryDirectory('zkops-unsaved-')
-  try {
-    const { repository } = catalog
-    const overlay = { ...repository, store: new OverlayStore(repository.store, new DirectoryStore(scratch.directory)) }
-    const backup = backupOptions(options, live)
-    const preview = await createBackupIn((work) => work(overlay), backup).catch(warnOfFailure)
-    if (preview === undefined) return await restoredTree(catalog, options)
-    // These members were restored, rebuilt or cloned. In their history, the point could mean another tree.
-    if (!catalog.hasData(preview.timeline)) {
-      warnUnsaved('their data does not continue any backup')
-      return await restoredTree(catalog, options)
-    }
-
-    const unsaved = {
-      catalog: await new Catalog(overlay).refresh(),
-      note: saveNote(preview),
-      save: () => createBackup(backup).catch(warnOfFailure),
-    }
-    return await treeWith(unsaved, preview, options)
-  } finally {
-    await scratch.remove()
+  await using scratch = await temporaryDirectory('zkops-unsaved-')
+  const { repository } = catalog
+  const overlay = { ...repository, store: new OverlayStore(repository.store, new DirectoryStore(scratch.directory)) }
+  const backup = backupOptions(options, live)
+  const preview = await createBackupIn((work) => work(overlay), backup).catch(warnOfFailure)
+  if (preview === undefined) return await restoredTree(catalog, options)
+  // These members were restored, rebuilt or cloned. In their history, the point could mean another tree.
+  if (!catalog.hasData(preview.timeline)) {
+    warnUnsaved('their data does not continue any backup')
+    return await restoredTree(catalog, options)
   }
+
+  const unsaved = {
+    catalog: await new Catalog(overlay).refresh(),
+    note: saveNote(preview),
+    save: () => createBackup(backup).catch(warnOfFailure),
+  }
+  return await treeWith(unsaved, preview, options)
 }
 
 /** After an interrupted restore has begun to replace their files, the members no longer have the history to select from. */

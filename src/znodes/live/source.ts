@@ -9,7 +9,7 @@ import { ignoreCodes } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { limitHeapGrowth, limitOldSpaceGrowth } from '../../support/heap-growth.ts'
 import { pipelined } from '../../support/pipelined.ts'
-import { noProgress, type Progress } from '../../support/progress.ts'
+import { noProgress, type Progress, startPhase } from '../../support/progress.ts'
 import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
 import { checkPath, checkStoredPath, childPath } from '../../support/znode-path.ts'
 import {
@@ -155,17 +155,13 @@ export function liveTree(
 
   async function* walkSorted(start: string): AsyncGenerator<readonly VisitedZnode[]> {
     checkStoredPath(start)
-    progress.start(`znodes below ${start}`)
-    try {
-      for await (const batch of sortedWalk(walkParts, start)) {
-        batch.forEach(recordFindings)
-        if (batch.some(({ index }) => index === LARGE_WALK_ZNODES)) limitHeapGrowth()
-        if (batch.some(({ stat }) => (stat?.numChildren ?? 0) > LARGE_WALK_ZNODES)) limitOldSpaceGrowth()
-        progress.update(batch.at(-1)!.index + 1)
-        yield batch
-      }
-    } finally {
-      progress.finish()
+    using _phase = startPhase(progress, `znodes below ${start}`)
+    for await (const batch of sortedWalk(walkParts, start)) {
+      batch.forEach(recordFindings)
+      if (batch.some(({ index }) => index === LARGE_WALK_ZNODES)) limitHeapGrowth()
+      if (batch.some(({ stat }) => (stat?.numChildren ?? 0) > LARGE_WALK_ZNODES)) limitOldSpaceGrowth()
+      progress.update(batch.at(-1)!.index + 1)
+      yield batch
     }
   }
 

@@ -6,7 +6,7 @@ import { record, type Tally, tally } from '../../change/znodes/tally.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
-import { noProgress, type Progress } from '../../support/progress.ts'
+import { noProgress, type Progress, startPhase } from '../../support/progress.ts'
 import { rateLimiter } from '../../support/rate-limit.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { TreeEvidence } from '../../tree/verdict/znodes.ts'
@@ -106,15 +106,11 @@ class TreeComparer {
     const { path: root, progress = noProgress } = this.#scope
     const counts = this.#sources.map(({ member }) => member.answer?.metrics.get('znode_count') ?? 0)
     const expectedZnodes = root === '/' ? Math.max(0, ...counts) : 0
-    progress.start(`znodes below ${root}`, expectedZnodes || undefined)
-    try {
-      for await (const suspects of batchesOf(this.#suspects(), ({ round }) => Math.max(...round.map(valueBytes)))) {
-        const second = await this.#readAgain(suspects)
-        const third = await this.#readAgain(suspects)
-        for (const [i, suspect] of suspects.entries()) this.#confirm(suspect, second[i]!, third[i]!)
-      }
-    } finally {
-      progress.finish()
+    using _phase = startPhase(progress, `znodes below ${root}`, expectedZnodes || undefined)
+    for await (const suspects of batchesOf(this.#suspects(), ({ round }) => Math.max(...round.map(valueBytes)))) {
+      const second = await this.#readAgain(suspects)
+      const third = await this.#readAgain(suspects)
+      for (const [i, suspect] of suspects.entries()) this.#confirm(suspect, second[i]!, third[i]!)
     }
 
     const isPartial = this.#isPartial || this.#unreadable.count > 0

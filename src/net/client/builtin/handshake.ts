@@ -46,7 +46,7 @@ export async function performHandshake(
     if (isNewSession(request)) connection.send(CLOSE_FRAME)
     connection.end(new ZkopsError('server.timeout', `${connection.where} did not answer`))
   }
-  onAbort(signal, abandon)
+  using _listener = onAbort(signal, abandon)
   try {
     const reply = connection.roundTrip(connectFrame(request, request.lastZxid))
     if (signal.aborted) abandon()
@@ -57,8 +57,6 @@ export async function performHandshake(
     const failure = error instanceof FormatError ? connection.invalid(error) : (error as ZkopsError)
     connection.end(failure)
     throw failure
-  } finally {
-    signal.removeEventListener('abort', abandon)
   }
 }
 

@@ -53,23 +53,14 @@ export async function logIn(connection: Connection, options: SessionOptions, sig
     const { scheme, credentials } = auth
     await sendExclusive(connection, XID.auth, wire.auth(scheme, credentials), 'authenticate with scheme', scheme)
   }
-  let stop: (reason: unknown) => void = () => {}
-  const stopped = new Promise<never>((_, reject) => {
-    stop = reject
-  })
-  const abort = (): void => stop(signal?.reason)
-  const timer = setTimeout(() => {
+  const { promise: stopped, reject: stop } = Promise.withResolvers<never>()
+  using _timer = setTimeout(() => {
     const message = `the ${sasl?.name ?? auth?.scheme} login to ${connection.where} did not finish within ${timeoutMs} ms`
     stop(new ZkopsError('server.timeout', message, { hint: 'Check the server and, for Kerberos, the KDC.' }))
   }, timeoutMs)
-  onAbort(signal, abort)
-  try {
-    signal?.throwIfAborted()
-    await Promise.race([steps(), stopped])
-  } finally {
-    clearTimeout(timer)
-    signal?.removeEventListener('abort', abort)
-  }
+  using _listener = onAbort(signal, () => stop(signal?.reason))
+  signal?.throwIfAborted()
+  await Promise.race([steps(), stopped])
 }
 
 export async function saslLogin(connection: Connection, mechanism: SaslMechanism): Promise<void> {

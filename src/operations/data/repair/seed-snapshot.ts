@@ -24,23 +24,19 @@ export async function planBuildFromLogs(
   { location, zookeeper, ...work }: SeedOptions,
   output: string,
 ): Promise<Change> {
-  const emptySnapshots = await temporaryDirectory('zkops-seed-')
-  try {
-    const buildOptions = {
-      ...work,
-      at: {},
-      output,
-      sessions: 'keep',
-      zookeeper,
-      compression: 'none',
-      acceptLoss: false,
-      keepEpoch: true,
-      allTheSame: `"zkops snapshot build ${quoted(location.logs)} --accept-loss --output DIR" builds a snapshot from the usable records anyway`,
-    } as const
-    return await planBuild({ ...buildOptions, location: emptySnapshots.directory, logDir: location.logs })
-  } finally {
-    await emptySnapshots.remove()
-  }
+  await using emptySnapshots = await temporaryDirectory('zkops-seed-')
+  const buildOptions = {
+    ...work,
+    at: {},
+    output,
+    sessions: 'keep',
+    zookeeper,
+    compression: 'none',
+    acceptLoss: false,
+    keepEpoch: true,
+    allTheSame: `"zkops snapshot build ${quoted(location.logs)} --accept-loss --output DIR" builds a snapshot from the usable records anyway`,
+  } as const
+  return await planBuild({ ...buildOptions, location: emptySnapshots.directory, logDir: location.logs })
 }
 
 export async function applySeed(

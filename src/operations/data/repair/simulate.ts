@@ -28,32 +28,28 @@ export async function simulate(
   changes: readonly FileChange[],
   { signal, progress }: ReadOptions,
 ): Promise<SimulationResult> {
-  const stage = await temporaryDirectory('zkops-repair-')
+  await using stage = await temporaryDirectory('zkops-repair-')
+  const snapshots = join(stage.directory, 'data/version-2')
+  const hasSeparateLogDir = serverPaths.logs !== serverPaths.snapshots
+  const logs = hasSeparateLogDir ? join(stage.directory, 'logs/version-2') : snapshots
   try {
-    const snapshots = join(stage.directory, 'data/version-2')
-    const hasSeparateLogDir = serverPaths.logs !== serverPaths.snapshots
-    const logs = hasSeparateLogDir ? join(stage.directory, 'logs/version-2') : snapshots
-    try {
-      await stageDirectory(serverPaths.snapshots, snapshots, changes)
-      if (hasSeparateLogDir) await stageDirectory(serverPaths.logs, logs, changes)
-    } catch (error) {
-      throw temporaryError(error)
-    }
-    const judgeOptions = { settings, signal, progress }
-    const start = await predictStart({ ...serverPaths, dataDir: dirname(snapshots), snapshots, logs }, judgeOptions)
-    const losses = await lossesOf(start, judgeOptions)
-    return {
-      serves: start.refusal === null,
-      reason: start.refusal?.code ?? null,
-      file: start.refusal?.file === undefined ? null : basename(start.refusal.file),
-      snapshot: start.picked?.snapshot ? basename(start.picked.snapshot.file) : null,
-      lastZxid: start.lastZxid,
-      // A server counts the root twice.
-      nodes: start.tree.counts().nodes + 1,
-      losses,
-    }
-  } finally {
-    await stage.remove()
+    await stageDirectory(serverPaths.snapshots, snapshots, changes)
+    if (hasSeparateLogDir) await stageDirectory(serverPaths.logs, logs, changes)
+  } catch (error) {
+    throw temporaryError(error)
+  }
+  const judgeOptions = { settings, signal, progress }
+  const start = await predictStart({ ...serverPaths, dataDir: dirname(snapshots), snapshots, logs }, judgeOptions)
+  const losses = await lossesOf(start, judgeOptions)
+  return {
+    serves: start.refusal === null,
+    reason: start.refusal?.code ?? null,
+    file: start.refusal?.file === undefined ? null : basename(start.refusal.file),
+    snapshot: start.picked?.snapshot ? basename(start.picked.snapshot.file) : null,
+    lastZxid: start.lastZxid,
+    // A server counts the root twice.
+    nodes: start.tree.counts().nodes + 1,
+    losses,
   }
 }
 

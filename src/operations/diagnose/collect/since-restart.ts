@@ -28,28 +28,25 @@ export async function loggedCause(
 ): Promise<DiagnosisFinding | undefined> {
   const limits = { timeoutMs: TIMEOUT_MS, signal }
   const surveyed = await surveyMember(server, limits)
-  const { directory, remove } = await temporaryDirectory('zkops-logs-')
-  try {
-    const request = { ...limits, writer: bundleWriter(directory, secretsOf(surveyed)), sinceMs, logBytes: LOG_BYTES }
-    const member = await collectMember(surveyed, request)
-    const logs = member.logs.filter(({ older }) => !older)
+  await using temporary = await temporaryDirectory('zkops-logs-')
+  const { directory } = temporary
+  const request = { ...limits, writer: bundleWriter(directory, secretsOf(surveyed)), sinceMs, logBytes: LOG_BYTES }
+  const member = await collectMember(surveyed, request)
+  const logs = member.logs.filter(({ older }) => !older)
 
-    const origin = { id: server.id, clockOffsetMs: 0, year: new Date().getUTCFullYear() }
-    const origins = logs.map(({ file, timeZone }) => [join(directory, file), { ...origin, timeZone }] as const)
-    const options = { timeZone: undefined, signal, progress: noProgress }
-    const { history, completeSince } = await readServerLogs(findInputs([]), options, new Map(origins))
+  const origin = { id: server.id, clockOffsetMs: 0, year: new Date().getUTCFullYear() }
+  const origins = logs.map(({ file, timeZone }) => [join(directory, file), { ...origin, timeZone }] as const)
+  const options = { timeZone: undefined, signal, progress: noProgress }
+  const { history, completeSince } = await readServerLogs(findInputs([]), options, new Map(origins))
 
-    const hasQuorumSasl = QUORUM_SASL.test(surveyed.survey?.files.config?.content ?? '')
-    const cause = logFindings(history, leaderlessPeriods(history, completeSince), undefined)
-      .map(({ finding }) => finding)
-      .filter(({ code, excerpt = '' }) => code !== 'diagnose.sasl' || hasQuorumSasl || START_FAILURE.test(excerpt))
-      .find((finding) => isCause(finding) && !isSymptom(finding) && !finding.recovered)
-    if (cause === undefined) return undefined
+  const hasQuorumSasl = QUORUM_SASL.test(surveyed.survey?.files.config?.content ?? '')
+  const cause = logFindings(history, leaderlessPeriods(history, completeSince), undefined)
+    .map(({ finding }) => finding)
+    .filter(({ code, excerpt = '' }) => code !== 'diagnose.sasl' || hasQuorumSasl || START_FAILURE.test(excerpt))
+    .find((finding) => isCause(finding) && !isSymptom(finding) && !finding.recovered)
+  if (cause === undefined) return undefined
 
-    // The copy is about to be deleted, so the finding names the original on the member.
-    const { source } = logs.find(({ file }) => join(directory, file) === cause.file)!
-    return { ...worded(cause), file: source }
-  } finally {
-    await remove()
-  }
+  // The copy is about to be deleted, so the finding names the original on the member.
+  const { source } = logs.find(({ file }) => join(directory, file) === cause.file)!
+  return { ...worded(cause), file: source }
 }

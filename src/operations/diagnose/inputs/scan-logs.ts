@@ -43,18 +43,14 @@ export async function scanLogs(
   progress.start('reading server logs', undefined, 'bytes')
   for (const file of files) {
     try {
-      const source = await openSource(file, signal)
+      await using source = await openSource(file, signal)
       const read = (into: Uint8Array): Promise<number> => readUntilDamage(file, source, into)
       const origin = origins.get(file)
       // Syslog timestamps have no year.
       const year = origin?.year ?? (statOf(file)?.mtime ?? new Date()).getUTCFullYear()
       const zone = timeZone?.zone ?? hostZoneOf(origin)
       const clockOffsetMs = origin?.clockOffsetMs ?? 0
-      try {
-        scanned.push(await scanLog(file, read, { store, zone, year, clockOffsetMs }))
-      } finally {
-        await source.close()
-      }
+      scanned.push(await scanLog(file, read, { store, zone, year, clockOffsetMs }))
     } catch (error) {
       if (!isKind(error, 'input')) throw error
       findings.push(incomplete('warning', error.message, file))

@@ -92,20 +92,16 @@ export async function compareWith(
     }
   }
 
-  const reader = await openRuns(snapshot, signal)
-  try {
-    for (const run of survey.runs) {
-      let offset = run.from
-      for await (const bytes of reader.nodes(run)) {
-        const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-        for (let at = 0, end = endOfNode(view, 0); end !== undefined; at = end, end = endOfNode(view, at)) {
-          compareNode(bytes, view, at, end, offset + at)
-        }
-        offset += bytes.length
+  await using reader = await openRuns(snapshot, signal)
+  for (const run of survey.runs) {
+    let offset = run.from
+    for await (const bytes of reader.nodes(run)) {
+      const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+      for (let at = 0, end = endOfNode(view, 0); end !== undefined; at = end, end = endOfNode(view, at)) {
+        compareNode(bytes, view, at, end, offset + at)
       }
+      offset += bytes.length
     }
-  } finally {
-    await reader.close()
   }
   return {
     same: sameCount,

@@ -52,20 +52,16 @@ async function* partNodes(
   { snapshot, parts, older }: SalvagedContent,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const reader = await openRuns(snapshot, signal)
-  try {
-    for (const part of parts) {
-      if (part.kind === 'range') {
-        yield* reader.nodes(part)
-      } else if (part.kind === 'bytes') {
-        yield part.bytes
-      } else if (older !== null) {
-        const { tree, sources } = older
-        const rows = part.rows === 'all' ? tree.walkRows() : part.rows
-        yield* nodePieces(tree, rows, sources, signal, older.aclOf)
-      }
+  await using reader = await openRuns(snapshot, signal)
+  for (const part of parts) {
+    if (part.kind === 'range') {
+      yield* reader.nodes(part)
+    } else if (part.kind === 'bytes') {
+      yield part.bytes
+    } else if (older !== null) {
+      const { tree, sources } = older
+      const rows = part.rows === 'all' ? tree.walkRows() : part.rows
+      yield* nodePieces(tree, rows, sources, signal, older.aclOf)
     }
-  } finally {
-    await reader.close()
   }
 }

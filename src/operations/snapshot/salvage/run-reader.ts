@@ -13,10 +13,9 @@ export interface Range {
 
 const STEP_BYTES = 1 << 20
 
-export interface RunReader {
+export interface RunReader extends AsyncDisposable {
   /** Yields views of the znodes in a range. Ranges must be requested in ascending order. */
   nodes(range: Range): AsyncGenerator<Uint8Array>
-  close(): Promise<void>
 }
 
 /** Throws `input.*` for file errors. */
@@ -57,7 +56,7 @@ export async function openRuns({ file, namedForm }: SnapshotFile, signal: AbortS
       }
       if (usedBytes > 0) throw new Error(`${file} changed while it was being read`)
     },
-    close: () => source.close(),
+    [Symbol.asyncDispose]: () => source.close(),
   }
 }
 

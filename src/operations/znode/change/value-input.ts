@@ -71,28 +71,24 @@ export async function editValue(path: string, value: Uint8Array | null): Promise
   }
 
   const editor = process.env.EDITOR || process.env.VISUAL || 'vi'
-  const { directory, remove } = await temporaryDirectory('zkops-edit-')
-  try {
-    const name = baseName(path).replaceAll(/[^\w.-]/g, '_')
-    const file = join(directory, name.slice(0, MAX_FILE_NAME_LENGTH) || 'root')
-    await writeFile(file, before, { mode: 0o600 })
+  await using temporary = await temporaryDirectory('zkops-edit-')
+  const name = baseName(path).replaceAll(/[^\w.-]/g, '_')
+  const file = join(temporary.directory, name.slice(0, MAX_FILE_NAME_LENGTH) || 'root')
+  await writeFile(file, before, { mode: 0o600 })
 
-    // EDITOR may contain arguments, so a shell runs it. The editor draws on stderr, because stdout carries the result.
-    const child = spawn('/bin/sh', ['-c', `${editor} "$1"`, 'sh', file], { stdio: [0, 2, 2] })
-    const [code, signal] = await once(child, 'exit')
-    if (code !== 0) {
-      throw new ZkopsError('refused', `the editor "${editor}" failed (${signal ?? `exit code ${code}`})`, {
-        hint: 'No changes were made. Set EDITOR to a program that waits until the file is saved.',
-      })
-    }
-
-    const saved = readBounded(file, LIMITS.znodeValue)
-    // Most editors append a final newline, which would break values such as numbers and addresses. It is removed unless
-    // the old value had one.
-    const after = saved.at(-1) === NEWLINE && before.at(-1) !== NEWLINE ? saved.subarray(0, -1) : saved
-    // An unchanged value is returned as it was, so that null data stays null.
-    return after.equals(before) ? value : after
-  } finally {
-    await remove()
+  // EDITOR may contain arguments, so a shell runs it. The editor draws on stderr, because stdout carries the result.
+  const child = spawn('/bin/sh', ['-c', `${editor} "$1"`, 'sh', file], { stdio: [0, 2, 2] })
+  const [code, signal] = await once(child, 'exit')
+  if (code !== 0) {
+    throw new ZkopsError('refused', `the editor "${editor}" failed (${signal ?? `exit code ${code}`})`, {
+      hint: 'No changes were made. Set EDITOR to a program that waits until the file is saved.',
+    })
   }
+
+  const saved = readBounded(file, LIMITS.znodeValue)
+  // Most editors append a final newline, which would break values such as numbers and addresses. It is removed unless
+  // the old value had one.
+  const after = saved.at(-1) === NEWLINE && before.at(-1) !== NEWLINE ? saved.subarray(0, -1) : saved
+  // An unchanged value is returned as it was, so that null data stays null.
+  return after.equals(before) ? value : after
 }

@@ -11,6 +11,7 @@ import { rebase } from '../../../change/znodes/model.ts'
 import { createSpool, type Spool } from '../../../change/znodes/spool.ts'
 import { record, type Tally, tally } from '../../../change/znodes/tally.ts'
 import { secretIn } from '../../../formats/payload/secrets.ts'
+import { startPhase } from '../../../support/progress.ts'
 import type { DownloadOptions } from './download.ts'
 import { relativeFileOf, VALUE_FILE } from './layout.ts'
 import { completeRecords } from './sources.ts'
@@ -56,31 +57,27 @@ export async function readSubtree(
   const spool = createSpool()
   const hash = createHash('sha256')
 
-  progress.start(`znodes below ${source.path}`)
-  try {
-    for await (const { path, type, data = null, acl } of completeRecords(connection, source.path, rate)) {
-      if (type === 'ephemeral') {
-        record(tallies.ephemerals, path)
-        continue
-      }
-      const relative = rebase(path, source.path, '/')
-      const file = relativeFileOf(relative)
-      if (file === undefined) record(tallies.unsafe, path)
-      else totals.longestPathBytes = Math.max(totals.longestPathBytes, Buffer.byteLength(`/${file}/${VALUE_FILE}`))
-      if (!sameAcl(acl!, OPEN)) record(tallies.restricted, path)
-      if (secretIn(Buffer.from(connection.real(path)), data) !== undefined) record(tallies.secrets, path)
-
-      const spooled: SpooledZnode = [relative, dataToBase64(data)]
-      spool.append(`${JSON.stringify(spooled)},`)
-      addToHash(hash, relative, data)
-      // Only a single znode with a value becomes a file, so a second znode resets this.
-      totals.isFile = totals.znodes === 0 && data !== null
-      totals.bytes += data?.length ?? 0
-      totals.znodes++
-      if (totals.znodes % ZNODES_PER_PROGRESS_UPDATE === 0) progress.update(totals.znodes)
+  using _phase = startPhase(progress, `znodes below ${source.path}`)
+  for await (const { path, type, data = null, acl } of completeRecords(connection, source.path, rate)) {
+    if (type === 'ephemeral') {
+      record(tallies.ephemerals, path)
+      continue
     }
-  } finally {
-    progress.finish()
+    const relative = rebase(path, source.path, '/')
+    const file = relativeFileOf(relative)
+    if (file === undefined) record(tallies.unsafe, path)
+    else totals.longestPathBytes = Math.max(totals.longestPathBytes, Buffer.byteLength(`/${file}/${VALUE_FILE}`))
+    if (!sameAcl(acl!, OPEN)) record(tallies.restricted, path)
+    if (secretIn(Buffer.from(connection.real(path)), data) !== undefined) record(tallies.secrets, path)
+
+    const spooled: SpooledZnode = [relative, dataToBase64(data)]
+    spool.append(`${JSON.stringify(spooled)},`)
+    addToHash(hash, relative, data)
+    // Only a single znode with a value becomes a file, so a second znode resets this.
+    totals.isFile = totals.znodes === 0 && data !== null
+    totals.bytes += data?.length ?? 0
+    totals.znodes++
+    if (totals.znodes % ZNODES_PER_PROGRESS_UPDATE === 0) progress.update(totals.znodes)
   }
   return { ...tallies, ...totals, spool, sha256: hash.digest('hex') }
 }
