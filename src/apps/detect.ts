@@ -1,5 +1,6 @@
 /* Finds the applications in a subtree, and decides which one a znode belongs to if several could claim it. */
 
+import { ascending } from '../support/bigint.ts'
 import { isWithin } from '../support/znode-path.ts'
 import type { Skip } from '../znodes/source.ts'
 import type { Application, Inspectable, Module } from './application.ts'
@@ -12,7 +13,6 @@ import type { KafkaCluster } from './kafka/cluster.ts'
 import { kafka } from './kafka/module.ts'
 import { type Lock, locks } from './locks.ts'
 import { createOwnerLookup, reportNotListed } from './nesting.ts'
-import { compareText } from './node.ts'
 import type { PatroniCluster } from './patroni/cluster.ts'
 import { patroni } from './patroni/module.ts'
 import { type PulsarEntry, pulsar } from './pulsar/cluster.ts'
@@ -143,7 +143,7 @@ function withoutInternalRecipes(
 }
 
 function filterToRoot<T extends Application>({ root }: Survey, applications: readonly T[]): readonly T[] {
-  return applications.filter(({ path }) => isWithin(path, root.path)).sort((a, b) => compareText(a.path, b.path))
+  return applications.filter(({ path }) => isWithin(path, root.path)).sort((a, b) => ascending(a.path, b.path))
 }
 
 /** The Kafka module reads the partition znodes that it needs by path. */

@@ -1,6 +1,7 @@
 /* Navigation in a loaded subtree of znodes, and helpers for matching and sorting their names. */
 
 import { nodeKind } from '../formats/snapshot/node.ts'
+import { ascending } from '../support/bigint.ts'
 import { distinctBy } from '../support/group.ts'
 import { childPath } from '../support/znode-path.ts'
 import { levelsOf, type TreeShape, type Znode } from '../znodes/source.ts'
@@ -109,7 +110,7 @@ export class TreeNode {
   }
 
   sortedChildren(): TreeNode[] {
-    return [...this.children()].sort((a, b) => compareText(a.name, b.name))
+    return [...this.children()].sort((a, b) => ascending(a.name, b.name))
   }
 
   /** Sorted. */
@@ -198,12 +199,6 @@ function sumBytes(shape: TreeShape, from: number, to: number): number {
   let sum = 0
   for (let i = from; i < to; i++) sum += shape.dataBytes(i)
   return sum
-}
-
-/** Compares UTF-16 code units, as Java and therefore most recipes do. */
-export function compareText(a: string, b: string): number {
-  if (a < b) return -1
-  return a > b ? 1 : 0
 }
 
 export function distinctNodes(nodes: readonly TreeNode[]): TreeNode[] {

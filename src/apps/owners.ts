@@ -1,10 +1,10 @@
 /* Finds the applications that own a path. Above the path, only the znodes that identify an application are read. */
 
+import { ascending } from '../support/bigint.ts'
 import { isWithin } from '../support/znode-path.ts'
 import type { TreeSource } from '../znodes/source.ts'
 import type { Application } from './application.ts'
 import { findAll } from './detect.ts'
-import { compareText } from './node.ts'
 import { createSkipFilter } from './owner-walk.ts'
 import { Report } from './report.ts'
 import { surveyTree } from './survey.ts'
@@ -46,5 +46,5 @@ async function surveyForOwners(
   return [...inspectable.map(({ application }) => application), ...others]
     .filter(isAffected)
     .map((owner) => ({ kind: owner.kind, path: owner.path, type: owner.type, running: owner.running }))
-    .sort((a, b) => compareText(a.path, b.path))
+    .sort((a, b) => ascending(a.path, b.path))
 }

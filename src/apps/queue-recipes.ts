@@ -1,7 +1,8 @@
 /* Derives a queue's recipe, its order of delivery and its due times from the names of its items. */
 
+import { ascending } from '../support/bigint.ts'
 import { dateOf } from './application.ts'
-import { compareText, type TreeNode } from './node.ts'
+import type { TreeNode } from './node.ts'
 import type { Item, QueueLayout } from './queue-layout.ts'
 import type { ItemKind } from './recipes/names.ts'
 
@@ -40,7 +41,7 @@ export function sortForDelivery(items: Item[]): readonly Item[] {
   const ignoresId = !isDelayed(items)
   const sortKey = ({ kind, sequence, node }: Item): string =>
     ignoresId && kind === 'keyed' ? `queue-${sequence}` : node.name
-  return items.sort((a, b) => compareText(sortKey(a), sortKey(b)))
+  return items.sort((a, b) => ascending(sortKey(a), sortKey(b)))
 }
 
 /** Read as unsigned, the negative numbers after an overflow follow the positive ones. */

@@ -1,12 +1,12 @@
 /* Collects the findings of an application. */
 
 import { CLIENT_FINDINGS } from '../ensemble/clients/findings.ts'
+import { ascending } from '../support/bigint.ts'
 import { type Finding, findingFactory } from '../support/finding.ts'
 import { plural } from '../support/plural.ts'
 import { ZNODE_FINDINGS } from '../znodes/live/findings.ts'
 import { CLICKHOUSE_FINDINGS } from './clickhouse/findings.ts'
 import { APP_FINDINGS } from './findings.ts'
-import { compareText } from './node.ts'
 import { PATRONI_FINDINGS } from './patroni/findings.ts'
 import { PULSAR_FINDINGS } from './pulsar/findings.ts'
 import { SOLR_FINDINGS } from './solr/findings.ts'
@@ -80,7 +80,7 @@ export class Report {
 }
 
 function byPath(a: Finding, b: Finding): number {
-  return compareText(a.path ?? '', b.path ?? '')
+  return ascending(a.path ?? '', b.path ?? '')
 }
 
 function capped(findings: readonly Finding[]): readonly Finding[] {

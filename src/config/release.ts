@@ -1,5 +1,7 @@
 /* The ZooKeeper releases that zkops knows, and how they are parsed, listed and compared. */
+
 import { ZkopsError } from '../support/errors.ts'
+import { runsOf } from '../support/group.ts'
 import { compareVersions, versionOf } from '../support/version.ts'
 
 /** The known release lines, oldest first, with the newest patch release of each. */
@@ -53,12 +55,7 @@ export function releasesIn(release: Release): readonly Release[] {
 
 /** Abbreviates an ascending list of releases to one range for each run of consecutive patch releases. */
 export function releaseRanges(releases: readonly Release[]): string {
-  const runs: Release[][] = []
-  for (const release of releases) {
-    const previous = runs.at(-1)?.at(-1)
-    if (previous?.line === release.line && previous.patch + 1 === release.patch) runs.at(-1)!.push(release)
-    else runs.push([release])
-  }
+  const runs = runsOf(releases, (previous, next) => previous.line === next.line && previous.patch + 1 === next.patch)
   return runs.map((run) => (run.length === 1 ? run[0]!.name : `${run[0]!.name} to ${run.at(-1)!.name}`)).join(', ')
 }
 

@@ -1,5 +1,6 @@
 import { accessSync, constants, readFileSync, realpathSync } from 'node:fs'
 import { systemErrorCode } from '../support/errors.ts'
+import { isWithin } from '../support/znode-path.ts'
 
 /** Whether the path is on a read-only mount. */
 export function isReadOnly(path: string): boolean {
@@ -28,11 +29,8 @@ export interface Mount {
 /** Finds the mount that contains a path for a process. Undefined on systems without /proc. */
 export function mountOf(path: string, pid: number | 'self' = 'self'): Mount | undefined {
   try {
-    const realPath = `${realpathSync(path)}/`
     const mounts = readFileSync(`/proc/${pid}/mountinfo`, 'utf8').trim().split('\n').map(parseMount)
-    const enclosingMounts = mounts.filter(({ point }) => point === '/' || realPath.startsWith(`${point}/`))
-    // The deepest mount applies. Among mounts at the same point, the last one hides the others.
-    return enclosingMounts.sort((a, b) => a.point.length - b.point.length).at(-1)
+    return findMount(mounts, realpathSync(path))
   } catch {
     return undefined
   }
@@ -50,6 +48,13 @@ function parseMount(line: string): Mount {
   }
 }
 
-function unescapeOctal(text: string): string {
+/** The kernel escapes whitespace and backslashes in a mount point as three octal digits. */
+export function unescapeOctal(text: string): string {
   return text.replace(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)))
+}
+
+/** The deepest mount that contains the path applies. Among mounts at the same point, the last one hides the others. */
+export function findMount<M extends { readonly point: string }>(mounts: readonly M[], realPath: string): M | undefined {
+  const enclosingMounts = mounts.filter(({ point }) => isWithin(realPath, point))
+  return enclosingMounts.sort((a, b) => a.point.length - b.point.length).at(-1)
 }

@@ -8,7 +8,7 @@ export type Read = (into: Uint8Array) => Promise<number>
 export const CHUNK_BYTES = 256 << 10
 
 /** Adapts an iterator of chunks to `Read`. */
-export function fromChunks(pieces: AsyncIterator<Uint8Array>): Read {
+export function fromChunks(pieces: AsyncIterator<Uint8Array> | Iterator<Uint8Array>): Read {
   let piece: Uint8Array = new Uint8Array()
   return async (into) => {
     while (piece.length === 0) {

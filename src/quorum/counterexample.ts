@@ -1,4 +1,5 @@
 /* Describes a counterexample in English. */
+import { listText } from '../support/plural.ts'
 import type { Counterexample, Phase } from './check-plan.ts'
 import { type Membership, votersOf } from './quorum.ts'
 
@@ -23,7 +24,7 @@ function lostWritesText(example: Counterexample, nameOf: Names): string {
   const [acknowledgingQuorum, electingQuorum] = example.quorums
   const condition = lost.length === 0 ? '' : `, if ${withVerb(lost, nameOf, 'comes', 'come')} back empty`
   const electors = quorumText(electingQuorum!, membership, nameOf)
-  const writes = `writes that ${nameList(acknowledgingQuorum!, nameOf)} acknowledged`
+  const writes = `writes that ${listText(acknowledgingQuorum!.map(nameOf))} acknowledged`
   const cause = `${withVerb([...empty, ...lost], nameOf, 'has', 'have')} lost them`
   return `${whenText(example, nameOf)}${condition}, ${electors} can elect a leader without ${writes}: ${cause}`
 }
@@ -35,12 +36,12 @@ function outageText(example: Counterexample, nameOf: Names): string {
   if (kind === 'undecided') {
     return `step ${step} cannot be committed: ${shortfall} (the server returns NewConfigNoQuorum)`
   }
-  if (lost.length > 0) return `${when}, losing ${nameList(lost, nameOf)} stops the ensemble: ${shortfall}`
+  if (lost.length > 0) return `${when}, losing ${listText(lost.map(nameOf))} stops the ensemble: ${shortfall}`
   return `${when}, the ensemble has no quorum: ${shortfall}`
 }
 
 function whenText({ step, phase, away }: Counterexample, nameOf: Names): string {
-  const awayNames = nameList(away, nameOf)
+  const awayNames = listText(away.map(nameOf))
   const texts: Readonly<Record<Phase, string>> = {
     before: 'before step 1',
     after: `after step ${step}`,
@@ -69,7 +70,7 @@ export function neededText(membership: Membership): string {
 }
 
 function quorumText(quorum: readonly number[], membership: Membership, nameOf: Names): string {
-  const members = nameList(quorum, nameOf)
+  const members = listText(quorum.map(nameOf))
   if (membership.groups.size > 0) return `${members} (a quorum by weight and groups)`
   return `${members} (${quorum.length} of ${votersOf(membership).length} voters)`
 }
@@ -89,11 +90,5 @@ function absencePhrases({ down, behind, empty, observing, lost }: Counterexample
 }
 
 function withVerb(ids: readonly number[], nameOf: Names, singular: string, plural: string): string {
-  return `${nameList(ids, nameOf)} ${ids.length === 1 ? singular : plural}`
-}
-
-/** Formats a list such as `zk1, zk2 and zk3`. */
-function nameList(ids: readonly number[], nameOf: Names): string {
-  const labels = ids.map(nameOf)
-  return labels.length < 2 ? labels.join('') : `${labels.slice(0, -1).join(', ')} and ${labels.at(-1)}`
+  return `${listText(ids.map(nameOf))} ${ids.length === 1 ? singular : plural}`
 }

@@ -3,6 +3,7 @@
  * compared with the routine messages, with known fragments and with the errors of clients.
  */
 
+import { fromChunks } from '../io/pieces.ts'
 import type { FindingExplanation } from '../support/finding.ts'
 import { addressText } from './address.ts'
 import { type Advice, phraseOf } from './advice/advice.ts'
@@ -13,7 +14,6 @@ import { SERVER_LOG_FINDINGS } from './findings.ts'
 import { WITHOUT_CONTEXT } from './message-fragments.ts'
 import { EXCEPTION_NAME, normalizeMessage } from './pasted-message.ts'
 import { scanLog } from './read.ts'
-import { readerOf } from './readers.ts'
 import { causeExcerpt, deepestCause, isServerText } from './record.ts'
 import { type ClientFault, clientFaultOf, dialedIn } from './rules/client.ts'
 import { RULES } from './rules/index.ts'
@@ -54,7 +54,7 @@ export async function codeOfServerMessage(message: string): Promise<MessageCode 
 async function mostSpecificEvent(text: string): Promise<LogEvent | undefined> {
   const store = new EventStore()
   // The year is arbitrary, because the times of the events are not used.
-  await scanLog('-', readerOf(Buffer.from(text)), { store, zone: undefined, year: 2000 })
+  await scanLog('-', fromChunks([Buffer.from(text)].values()), { store, zone: undefined, year: 2000 })
   const faults = store.all().filter(({ code, kind }) => code !== undefined && !kind.startsWith('unknown-'))
   return faults.sort((a, b) => RULES.indexOf(a.rule) - RULES.indexOf(b.rule))[0]
 }

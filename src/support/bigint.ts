@@ -18,8 +18,8 @@ export function minOf(a: bigint, b: bigint): bigint {
   return a < b ? a : b
 }
 
-/** The comparator for `sort`. */
-export function ascending(a: bigint, b: bigint): number {
+/** The comparator for `sort`. Strings are compared by UTF-16 code units, as Java and therefore most recipes do. */
+export function ascending<T extends bigint | string>(a: T, b: T): number {
   if (a < b) return -1
   return a > b ? 1 : 0
 }

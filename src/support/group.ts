@@ -8,12 +8,12 @@ export function groupDefinedBy<T, K>(
   return groups as Map<K, T[]>
 }
 
-/** Splits items into runs, in order. Consecutive items that satisfy `isGroupable` share a run, and every other item has its own. */
-export function runsOf<T>(items: Iterable<T>, isGroupable: (item: T) => boolean): readonly (readonly T[])[] {
+/** Splits items into runs, in order. An item joins the run of the previous one if it `continues` that. */
+export function runsOf<T>(items: Iterable<T>, continues: (previous: T, item: T) => boolean): T[][] {
   const runs: T[][] = []
   for (const item of items) {
     const last = runs.at(-1)
-    if (last !== undefined && isGroupable(item) && isGroupable(last[0]!)) last.push(item)
+    if (last !== undefined && continues(last.at(-1)!, item)) last.push(item)
     else runs.push([item])
   }
   return runs

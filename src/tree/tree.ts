@@ -68,17 +68,7 @@ export function createTree(options: TreeOptions): Tree {
     value: kernel.value(row),
   })
   function walkRows(): Uint32Array {
-    const root = kernel.find(new Uint8Array())
-    if (kernel.walkRows !== undefined) return kernel.walkRows(root)
-    const children = childIndex(kernel)
-    const rows = new Uint32Array(kernel.counts().nodes)
-    const stack = root === NO_ROW ? [] : [root]
-    let count = 0
-    for (let row = stack.pop(); row !== undefined; row = stack.pop()) {
-      rows[count++] = row
-      children.push(row, stack)
-    }
-    return rows.subarray(0, count)
+    return kernel.walkRows(kernel.find(new Uint8Array()))
   }
   return {
     kernel,

@@ -4,6 +4,7 @@
  */
 
 import { NODE_KINDS, type NodeKind } from '../formats/snapshot/node.ts'
+import { ascending } from '../support/bigint.ts'
 import { checkSessionId } from '../support/id64.ts'
 import { pipelined } from '../support/pipelined.ts'
 import { plural } from '../support/plural.ts'
@@ -78,8 +79,7 @@ async function* candidates(source: TreeSource, scan: Scan, criteria: FindCriteri
 }
 
 function byPath(a: { readonly path: string }, b: { readonly path: string }): number {
-  if (a.path < b.path) return -1
-  return a.path > b.path ? 1 : 0
+  return ascending(a.path, b.path)
 }
 
 function sortByPath(scan: Scan, nodes: readonly unknown[]): readonly unknown[] {

@@ -14,9 +14,7 @@ export async function znodeAt(source: TreeSource, path: string): Promise<Znode> 
 
 /** The children of a znode. Throws the errors of `requireFound`. */
 export async function listChildren(source: TreeSource, path: string): Promise<Listing> {
-  const children: Znode[] = []
-  for await (const child of source.list(path)) children.push(child)
-  return { path, children }
+  return { path, children: await Array.fromAsync(source.list(path)) }
 }
 
 export interface TreeBranch {

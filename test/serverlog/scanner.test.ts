@@ -1,12 +1,12 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fromChunks } from '../../src/io/pieces.ts'
 import { explain } from '../../src/operations/meta/explain.ts'
 import { ADVICE } from '../../src/serverlog/advice/index.ts'
 import { EventStore, MAX_EVENTS } from '../../src/serverlog/event-store.ts'
 import type { LogEvent } from '../../src/serverlog/events.ts'
 import { parseLine } from '../../src/serverlog/layout.ts'
 import { scanLog, WINDOW_BYTES } from '../../src/serverlog/read.ts'
-import { readerOf } from '../../src/serverlog/readers.ts'
 import { CLIENT_FAULTS } from '../../src/serverlog/rules/client.ts'
 import { LITERALS, RULES } from '../../src/serverlog/rules/index.ts'
 import { LiteralSearch, MIN_LITERAL_BYTES } from '../../src/serverlog/search.ts'
@@ -14,7 +14,7 @@ import { LiteralSearch, MIN_LITERAL_BYTES } from '../../src/serverlog/search.ts'
 const SEED = { seed: 30, numRuns: 150 }
 
 async function scan(text: string, store = new EventStore()): Promise<readonly LogEvent[]> {
-  await scanLog('-', readerOf(Buffer.from(text)), { store, zone: undefined, year: 2026 })
+  await scanLog('-', fromChunks([Buffer.from(text)].values()), { store, zone: undefined, year: 2026 })
   return store.all()
 }
 

@@ -1,9 +1,10 @@
 /* Finds sequence counters that would reuse a number. Copying a tree by recreating its znodes resets the counters. */
 
+import { ascending } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import { childCreateCount } from '../../znodes/source.ts'
 import type { Context } from '../application.ts'
-import { compareText, type TreeNode } from '../node.ts'
+import type { TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
 import { findSuspectBlockCounters, type UsedNumbers } from './block-counters.ts'
 import type { TableNodes } from './layout.ts'
@@ -55,7 +56,7 @@ export async function confirmCounters(
   const isKeeper = (await context.stat(KEEPER_MARKER)) !== 'missing'
   const countersBehind: CounterBehind[] = []
   const uncheckedZnodes: string[] = []
-  const sortedSuspects = [...suspects].sort(([a], [b]) => compareText(a, b))
+  const sortedSuspects = [...suspects].sort(([a], [b]) => ascending(a, b))
   const stats = await Promise.all(sortedSuspects.map(([znode]) => context.stat(root.below(znode))))
   for (const [i, [znode, highest]] of sortedSuspects.entries()) {
     const counterZnode = stats[i]!

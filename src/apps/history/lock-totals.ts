@@ -1,5 +1,5 @@
+import { ascending } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
-import { compareText } from '../node.ts'
 import type { AppEvent } from './events.ts'
 
 export interface Durations {
@@ -46,7 +46,7 @@ export class LockCounter {
   totals(): readonly LockTotals[] {
     return [...this.#tallies]
       .map(([path, tally]) => ({ path, ...tally, hold: durations(tally.hold), wait: durations(tally.wait) }))
-      .sort((a, b) => compareText(a.path, b.path))
+      .sort((a, b) => ascending(a.path, b.path))
   }
 }
 

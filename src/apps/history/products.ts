@@ -1,14 +1,15 @@
 /* Trackers for Kafka, HBase, Hadoop's elector, services and ClickHouse. Each recognizes its znodes by name and data. */
+
 import { decodeActiveNodeInfo, decodeActiveRmInfo } from '../../formats/payload/hadoop.ts'
 import { decodeMaster } from '../../formats/payload/hbase.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
+import { ascending } from '../../support/bigint.ts'
 import { hostText } from '../../support/host-port.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import { BREADCRUMB, LOCK } from '../hadoop-electors.ts'
 import { parseServerName, serverText } from '../hbase.ts'
 import { CURATOR_INSTANCE, isDubboUrl, parseProvider } from '../instances.ts'
 import { BROKER, CONTROLLER } from '../kafka/formats.ts'
-import { compareText } from '../node.ts'
 import { MIN_INSTANCE_BYTES } from '../survey.ts'
 import { EMPTY, markedBy, type Occupant, singleZnodeTracker, type TrackedNode, type Tracker } from './tracker.ts'
 
@@ -118,7 +119,7 @@ export function clickhouseTrackers(): readonly Tracker[] {
     groupOf: (path, isEphemeral) => (isEphemeral && CANDIDATE.test(path) ? parentPath(path) : undefined),
     occupants(group, nodes) {
       // The candidate with the lowest sequence number is the leader.
-      const [node] = nodes.toSorted((a, b) => compareText(a.path, b.path))
+      const [node] = nodes.toSorted((a, b) => ascending(a.path, b.path))
       if (!node?.data) return []
       const holderName = textOf(node.data)
       if (holderName === '' || holderName.endsWith(MULTIPLE_LEADERS)) return []

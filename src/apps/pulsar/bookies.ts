@@ -1,9 +1,10 @@
 /* Lists and checks the bookies of a BookKeeper cluster. */
 
+import { ascending } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { type Age, ageOf, type Context } from '../application.ts'
-import { compareText, type TreeNode } from '../node.ts'
+import type { TreeNode } from '../node.ts'
 import type { LedgerScan } from './ledgers.ts'
 
 export interface Bookie extends Age {
@@ -53,7 +54,7 @@ export function listBookies(
 ): Bookie[] {
   const cookieIds = root.child('cookies')?.childNames() ?? []
   return [...new Set([...cookieIds, ...registrations.nodes.keys(), ...scan.byBookie.keys()])]
-    .sort(compareText)
+    .sort(ascending)
     .map((id) => {
       const node = registrations.nodes.get(id)
       const path = root.below(`cookies/${id}`)

@@ -3,9 +3,10 @@
  * with the ephemeral znode `namespace/TENANT/NAMESPACE/RANGE`.
  */
 
+import { ascending } from '../../support/bigint.ts'
 import type { Context } from '../application.ts'
 import { stringOrNull } from '../format.ts'
-import { compareText, type TreeNode } from '../node.ts'
+import type { TreeNode } from '../node.ts'
 import type { BrokerLookup, Registration } from './registrations.ts'
 
 export interface Bundle {
@@ -21,7 +22,7 @@ const RANGE = /^0x[0-9a-f]{8}_0x[0-9a-f]{8}$/
 export function findBundleNodes(directory: TreeNode | undefined): readonly TreeNode[] {
   const collect = (node: TreeNode): TreeNode[] =>
     RANGE.test(node.name) ? [node] : [...node.children()].flatMap(collect)
-  return directory === undefined ? [] : collect(directory).sort((a, b) => compareText(a.path, b.path))
+  return directory === undefined ? [] : collect(directory).sort((a, b) => ascending(a.path, b.path))
 }
 
 interface BrokerFacts {

@@ -1,8 +1,8 @@
 /* Trackers for Pulsar's leader and brokers, and for BookKeeper's bookies and auditor. */
+import { ascending } from '../../support/bigint.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import { jsonObject } from '../format.ts'
 import { markedBy, type Role, singleZnodeTracker, type Tracker } from '../history/tracker.ts'
-import { compareText } from '../node.ts'
 import { LEADER } from './brokers.ts'
 import { AUDITOR, VOTE } from './recovery.ts'
 
@@ -31,7 +31,7 @@ const AUDITOR_ELECTION: Tracker = {
       ? parentPath(path)
       : undefined,
   occupants(group, nodes) {
-    const [node] = nodes.toSorted((a, b) => compareText(a.path, b.path))
+    const [node] = nodes.toSorted((a, b) => ascending(a.path, b.path))
     if (node === undefined) return []
     const path = parentPath(parentPath(group))
     const who = node.data === null ? null : AUDITOR.parse(node.data)

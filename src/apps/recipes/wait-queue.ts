@@ -1,5 +1,5 @@
 /* Determines a lock's holders and waiters by the rules of each recipe. Used for the current state and the history. */
-import { compareText } from '../node.ts'
+import { ascending } from '../../support/bigint.ts'
 import type { ContenderName } from './names.ts'
 
 export interface WaitQueueEntry extends ContenderName {
@@ -16,7 +16,7 @@ export interface WaitQueue<T> {
 
 /** Since Curator 5.5, a writer's re-entrant read lock has the writer's sequence number. Creation order breaks ties. */
 export function compareEntries(a: WaitQueueEntry, b: WaitQueueEntry): number {
-  return compareText(a.sequence, b.sequence) || Number(a.czxid - b.czxid)
+  return ascending(a.sequence, b.sequence) || Number(a.czxid - b.czxid)
 }
 
 export function inOrder<T extends WaitQueueEntry>(entries: readonly T[]): T[] {

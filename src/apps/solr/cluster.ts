@@ -1,8 +1,9 @@
 /* SolrCloud clusters. Checks rely on the ephemeral znodes, because state.json goes stale without an overseer. */
+import { ascending } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context, Module } from '../application.ts'
 import { type Coverage, covered, partsOfRoot } from '../coverage.ts'
-import { compareText, distinctNodes, type TreeNode } from '../node.ts'
+import { distinctNodes, type TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
 import type { SolrCollection } from './collection.ts'
 import { readCollections } from './collections.ts'
@@ -106,7 +107,7 @@ function checkDownNodes(
     .flatMap(({ shards }) => shards ?? [])
     .flatMap(({ state, replicas }) => (state === 'active' ? replicas : []))
     .filter(({ node }) => liveNodes?.names.has(node) === false)
-  const replicasByNode = [...Map.groupBy(offlineReplicas, ({ node }) => node)].sort(([a], [b]) => compareText(a, b))
+  const replicasByNode = [...Map.groupBy(offlineReplicas, ({ node }) => node)].sort(([a], [b]) => ascending(a, b))
   const downNodes = replicasByNode.map(([node]) => node)
   // `checkLiveNodes` has reported a cluster without any live node, so its nodes are not reported one by one.
   if (liveNodes?.names.size === 0) return downNodes

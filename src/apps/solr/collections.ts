@@ -1,7 +1,7 @@
 /* The collections of a Solr cluster, from their own state.json or from the shared clusterstate.json of Solr 8 and older. */
 
+import { ascending } from '../../support/bigint.ts'
 import type { Context } from '../application.ts'
-import { compareText } from '../node.ts'
 import type { Cluster } from './activity.ts'
 import { readCollection, type SolrCollection } from './collection.ts'
 import { checkAliases } from './collection-checks.ts'
@@ -35,7 +35,7 @@ export async function readCollections(
   const aliases = areAllNamesKnown ? await checkAliases(root, expectedNames, context) : null
   const cluster = { ...baseCluster, names: aliases === null ? null : new Set([...expectedNames, ...aliases]) }
 
-  const pendingCollections = [...names].sort(compareText).map(async (name) => {
+  const pendingCollections = [...names].sort(ascending).map(async (name) => {
     const directory = directories.get(name)
     // Solr prefers the entry in clusterstate.json while a collection has both.
     if (legacyStates.has(name)) return readCollection(name, directory, legacyStates.get(name)!, cluster, context)

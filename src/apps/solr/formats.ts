@@ -1,9 +1,10 @@
 /* The values and znode names that Solr 6 to 9 write. */
+
 import { inflateSync } from 'node:zlib'
+import { ascending } from '../../support/bigint.ts'
 import { attempt } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { type Format, integerOrNull, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../format.ts'
-import { compareText } from '../node.ts'
 import type { SolrReplica } from './shard.ts'
 
 export interface StoredReplica extends Pick<SolrReplica, 'name' | 'core' | 'node' | 'type'> {
@@ -107,7 +108,7 @@ function parseReplica(name: string, { core, node_name: node, type, state, leader
 function parseEntries<T>(json: unknown, parse: (key: string, value: JsonObject) => T | null): readonly T[] | null {
   if (!isRecord(json)) return null
   const entries: T[] = []
-  for (const key of Object.keys(json).sort(compareText)) {
+  for (const key of Object.keys(json).sort(ascending)) {
     const value = json[key]
     const entry = isRecord(value) ? parse(key, value) : null
     if (entry === null) return null

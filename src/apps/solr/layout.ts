@@ -1,8 +1,9 @@
 /* Helpers shared by the Solr checks: access to znodes that may be unreadable, live nodes and election candidates. */
 
+import { ascending } from '../../support/bigint.ts'
 import { ageOf, type Context, readParsed } from '../application.ts'
 import type { Format } from '../format.ts'
-import { compareText, type TreeNode } from '../node.ts'
+import type { TreeNode } from '../node.ts'
 import { parseElectionName } from './formats.ts'
 
 /** Undefined if the descendant does not exist, and null if that is unknown because a znode is unreadable. */
@@ -62,7 +63,7 @@ export function candidatesOf(election: TreeNode | null | undefined): readonly Ca
       const electionName = parseElectionName(node.name)
       return electionName === null ? [] : [{ node, name: electionName.candidate, sequence: electionName.sequence }]
     })
-    .sort((a, b) => a.sequence - b.sequence || compareText(a.node.name, b.node.name))
+    .sort((a, b) => a.sequence - b.sequence || ascending(a.node.name, b.node.name))
 }
 
 /**

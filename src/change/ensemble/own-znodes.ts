@@ -4,9 +4,10 @@
  * a login.
  */
 
+import { PERM } from '../../formats/txnlog/perms.ts'
 import type { Acl, CreateMode, Session } from '../../net/client/session.ts'
 import { ignoreCodes, isCode } from '../../support/errors.ts'
-import { isMasked, OPEN, PERM } from '../znodes/acl.ts'
+import { isMasked, OPEN } from '../znodes/acl.ts'
 
 export const OWN_ROOT = '/zkops'
 

@@ -6,6 +6,7 @@
 
 import { join } from 'node:path'
 import { isDiskFull, withPurgeHint } from '../../datadir/disk-full.ts'
+import { lstatOf } from '../../io/confirm.ts'
 import { writeError } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { withLock } from '../../support/lock.ts'
@@ -14,7 +15,6 @@ import { makeDirectories, rmdir } from '../../support/owner/fs.ts'
 import { type DirectoryState, readDirectoryState, requireSameBundles, requireSameFiles } from './directory-state.ts'
 import { unreadableBundles } from './read-bundles.ts'
 import { UNDO_DIRECTORY, UNWRITABLE_HINT } from './undo-bundle.ts'
-import { lstatOf } from './undo-state.ts'
 
 /** How long to wait for a lock holder that is about to exit. */
 const WAIT_MS = 300

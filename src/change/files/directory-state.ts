@@ -2,10 +2,10 @@
 
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { lstatOf } from '../../io/confirm.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { listBundles } from './read-bundles.ts'
 import { LEFTOVER, UNDO_DIRECTORY } from './undo-bundle.ts'
-import { lstatOf } from './undo-state.ts'
 
 export interface DirectoryState {
   /** The data directory, which contains the undo bundles. */

@@ -5,7 +5,7 @@ import { readlink, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { type NewDirectory, newDirectory } from '../../datadir/new-directory.ts'
 import { resolveRealPath } from '../../datadir/target-checks.ts'
-import { confirmWritten } from '../../io/confirm.ts'
+import { confirmWritten, lstatOf } from '../../io/confirm.ts'
 import { writeError } from '../../io/replace-file.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { realPathForWrite } from '../../support/owner/control.ts'
@@ -25,7 +25,7 @@ import {
   UNDO_DIRECTORY,
   UNWRITABLE_HINT,
 } from './undo-bundle.ts'
-import { contentOf, listOtherFiles, lstatOf, sameContent } from './undo-state.ts'
+import { contentOf, listOtherFiles, sameContent } from './undo-state.ts'
 
 type OwnerAndMode = Pick<Stats, 'uid' | 'gid' | 'mode'>
 

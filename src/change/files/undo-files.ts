@@ -8,7 +8,7 @@
  */
 
 import { basename, dirname, join } from 'node:path'
-import { confirmedRename } from '../../io/confirm.ts'
+import { confirmedRename, lstatOf } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { link, removeTree, rename, rmdir, setDirectoryTime, unlink } from '../../support/owner/fs.ts'
@@ -20,7 +20,7 @@ import {
   staleOutsideTarget,
   staleTargetReason,
 } from './undo-bundle.ts'
-import { bundleState, contentOf, entryState, findChangedSibling, lstatOf, sameContent } from './undo-state.ts'
+import { bundleState, contentOf, entryState, findChangedSibling, sameContent } from './undo-state.ts'
 
 export interface UndoObstacle {
   readonly why: string

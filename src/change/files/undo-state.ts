@@ -1,9 +1,11 @@
 /* Compares the files on disk with what an undo bundle (undo-bundle.ts) has recorded. */
+
 import { createHash } from 'node:crypto'
 import { createReadStream, type Stats } from 'node:fs'
 import { lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileError, ignoreMissing, throwFileError } from '../../support/errors.ts'
+import { lstatOf } from '../../io/confirm.ts'
+import { fileError, throwFileError } from '../../support/errors.ts'
 import { listBundles } from './read-bundles.ts'
 import { type Bundle, type BundleDirectory, type BundleEntry, type Content, LEFTOVER } from './undo-bundle.ts'
 
@@ -134,11 +136,6 @@ export async function contentOf(file: string): Promise<Content> {
   } catch (error) {
     throw fileError(error, file)
   }
-}
-
-/** Undefined if the file does not exist. */
-export function lstatOf(file: string): Promise<Stats | undefined> {
-  return lstat(file).catch(ignoreMissing(file))
 }
 
 function kindOf(stat: Stats): Content['kind'] {

@@ -1,8 +1,8 @@
 /* Summarizes for a plan which identities gain or lose access. */
 
-import { permsText } from '../../formats/txnlog/perms.ts'
+import { PERM, permsText } from '../../formats/txnlog/perms.ts'
 import { plural } from '../../support/plural.ts'
-import { identityText, PERM } from './acl.ts'
+import { identityText } from './acl.ts'
 import { aclDifference, permsIn } from './acl-edit.ts'
 import type { Acl } from './model.ts'
 import { type Tally, tallyText } from './tally.ts'

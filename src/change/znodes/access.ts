@@ -4,9 +4,10 @@
  * providers.
  */
 
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
 import { ignoreCodes } from '../../support/errors.ts'
-import { aclSummary, PERM } from './acl.ts'
+import { aclSummary } from './acl.ts'
 import { aclDifference } from './acl-edit.ts'
 import type { Connection } from './connection.ts'
 import { srvrReportsKeeper } from './detect-keeper.ts'

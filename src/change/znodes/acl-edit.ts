@@ -1,6 +1,7 @@
 /* Edits and compares the permissions of single identities in an ACL. */
 
-import { type AclPattern, isHashless, PERM } from './acl.ts'
+import { PERM } from '../../formats/txnlog/perms.ts'
+import { type AclPattern, isHashless } from './acl.ts'
 import type { Acl } from './model.ts'
 
 export interface AclEdit {

@@ -1,9 +1,8 @@
 /* Formats and compares ACLs. */
 
-import { permsText } from '../../formats/txnlog/perms.ts'
+import { PERM, permsText } from '../../formats/txnlog/perms.ts'
 import type { Acl } from './model.ts'
 
-export const PERM = { read: 1, write: 2, create: 4, delete: 8, admin: 16, all: 31 } as const
 export const OPEN: readonly Acl[] = [{ perms: PERM.all, scheme: 'world', id: 'anyone' }]
 
 /** In the order of their bits. */

@@ -1,7 +1,8 @@
 /* The znodes from the root to the one being planned. Edits that depend on the children are added in post-order. */
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
-import { isMasked, PERM } from './acl.ts'
+import { isMasked } from './acl.ts'
 import type { Connection } from './connection.ts'
 import { MAX_INFERRED_SEQUENCE } from './counter-plan.ts'
 import { anonymousPerms } from './default-acl.ts'

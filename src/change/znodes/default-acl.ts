@@ -3,9 +3,10 @@
  * one can be read by every client that knows its path.
  */
 
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { ExistingAncestor } from './access-notes.ts'
-import { isMasked, OPEN, PERM } from './acl.ts'
+import { isMasked, OPEN } from './acl.ts'
 import { permsIn } from './acl-edit.ts'
 import type { Acl } from './model.ts'
 

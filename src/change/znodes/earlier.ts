@@ -1,7 +1,8 @@
 /* Reads from the undo file what the interrupted runs of a change have written, so that a new plan can continue them. */
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
-import { isStoredAs, PERM } from './acl.ts'
+import { isStoredAs } from './acl.ts'
 import { decodeAcl } from './json.ts'
 import { type Acl, comparePaths, type FoundZnode } from './model.ts'
 import { loggedBatches, type ZnodeJournal } from './records.ts'

@@ -2,9 +2,10 @@
 
 import { BlockList, isIP } from 'node:net'
 import { superDigest } from '../../config/super-digest.ts'
+import { PERM } from '../../formats/txnlog/perms.ts'
 import type { Identity } from '../../net/client/types.ts'
 import type { Access } from './access.ts'
-import { identityText, PERM } from './acl.ts'
+import { identityText } from './acl.ts'
 import type { Connection } from './connection.ts'
 import type { Acl } from './model.ts'
 

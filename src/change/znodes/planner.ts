@@ -6,9 +6,10 @@
  * znode, so they neither block a roll nor need permission outside their subtree.
  */
 
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
-import { isMasked, OPEN, PERM, sameAcl, withoutMasked } from './acl.ts'
+import { isMasked, OPEN, sameAcl, withoutMasked } from './acl.ts'
 import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSequence } from './branch.ts'
 import { NO_PARENT } from './conditions.ts'
 import { type Connection, withChroot } from './connection.ts'

@@ -3,11 +3,11 @@
  * the check in question, so its error code gives the answer. Permissions are probed once for each ACL.
  */
 
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { isTransient } from '../../net/client/errors.ts'
 import type { MultiOp, Session } from '../../net/client/types.ts'
 import { isKind } from '../../support/errors.ts'
 import { childPath } from '../../support/znode-path.ts'
-import { PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
 import type { Acl, Content } from './model.ts'
 

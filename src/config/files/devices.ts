@@ -4,6 +4,7 @@ import { existsSync, statSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { fileSystemOf } from '../../support/free-space.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
+import { isWithin } from '../../support/znode-path.ts'
 import type { DirectoryFacts } from '../rules/rule.ts'
 import { backingDisks, isRotational } from './disks.ts'
 
@@ -29,7 +30,7 @@ export type DeviceFacts = Pick<DirectoryFacts, 'disks' | 'freeBytes' | 'fileSyst
 export function deviceFacts(directory: string, mounts: readonly Mount[]): DeviceFacts {
   const { dev } = statSync(directory)
   const mount = mounts
-    .filter(({ point }) => directory === point || directory.startsWith(point === '/' ? '/' : `${point}/`))
+    .filter(({ point }) => isWithin(directory, point))
     .sort((a, b) => b.point.length - a.point.length)[0]
   return {
     device: dev,

@@ -37,10 +37,7 @@ export function neighbours(origin: Store): readonly Store[] {
 /** Links can give a directory several paths. Returns the first path of each directory other than `excluded`, sorted. */
 function distinctDirectories(paths: readonly string[], excluded: string): readonly string[] {
   const pathsByRealPath = new Map<string, string>()
-  for (const path of paths) {
-    const realPath = canonical(path)
-    if (!pathsByRealPath.has(realPath)) pathsByRealPath.set(realPath, path)
-  }
+  for (const path of paths) pathsByRealPath.getOrInsert(canonical(path), path)
   pathsByRealPath.delete(canonical(excluded))
   return [...pathsByRealPath.values()].sort()
 }

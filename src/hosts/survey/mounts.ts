@@ -2,6 +2,7 @@
  * The mounts in a survey, one per line: "POINT OPTION SUPERBLOCK-OPTION ROOT". They are those of the server if it is
  * running, and otherwise those of exec.
  */
+import { unescapeOctal } from '../../io/mounts.ts'
 
 export interface Mount {
   /** The mount point without a trailing slash, which makes it empty for the root directory. */
@@ -15,21 +16,9 @@ export interface Mount {
 
 export function parseMount(line: string, { isServerMount }: { readonly isServerMount: boolean }): Mount {
   const [point = '', ...options] = line.split(' ')
-  // The kernel escapes whitespace and backslashes in a mount point as three octal digits.
-  const unescapedPoint = point.replace(/\\([0-7]{3})/g, (_, code: string) =>
-    String.fromCharCode(Number.parseInt(code, 8)),
-  )
   const [mountOption, superblockOption, root] = options
   const isView = !isServerMount && mountOption === 'ro' && superblockOption === 'rw'
-  return { point: unescapedPoint.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root }
-}
-
-/** The longest mount point that contains the path applies. Among equal ones, the last mount hides the others. */
-export function findMount(mounts: readonly Mount[], realPath: string): Mount | undefined {
-  return mounts
-    .filter(({ point }) => `${realPath}/`.startsWith(`${point}/`))
-    .sort((a, b) => a.point.length - b.point.length)
-    .at(-1)
+  return { point: unescapeOctal(point).replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root }
 }
 
 export type VolumeKind = 'anonymous' | 'empty-dir'

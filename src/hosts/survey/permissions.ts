@@ -23,8 +23,9 @@ import {
 } from '../../datadir/access/permissions.ts'
 import { type ServerUser, type ServiceEvidence, serverUserOf } from '../../datadir/access/server-user.ts'
 import { HOST, type InstallationRecord, serviceOf } from '../../datadir/installation/record.ts'
+import { findMount } from '../../io/mounts.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
-import { findMount, type Mount, parseMount } from './mounts.ts'
+import { type Mount, parseMount } from './mounts.ts'
 import { readerOf } from './sections.ts'
 
 export interface Permissions {

@@ -4,6 +4,8 @@ import { numberedName } from '../../serverlog/member-names.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { DAY_MS, HOUR_MS } from '../../support/duration.ts'
 import type { Severity } from '../../support/finding.ts'
+import { runsOf } from '../../support/group.ts'
+import { listText } from '../../support/plural.ts'
 
 const DATA_FAULT = /^(data|log)\.|start-failed/
 
@@ -95,11 +97,6 @@ export function namesOf(events: readonly Pick<MemberEvent, 'member'>[]): string 
   return `${areNumbered ? 'servers ' : ''}${listText(names)}`
 }
 
-/** `a`, `a and b`, `a, b and c`. */
-export function listText(items: readonly string[], conjunction = 'and'): string {
-  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
-}
-
 /**
  * Whether `event` is the failure of the member's last start on a port that is in use. This suggests that an earlier
  * process of the same server still has the port.
@@ -124,10 +121,5 @@ export function asSecondInstance(problem: Problem): Problem {
 
 /** Splits time-ordered events into series at every gap longer than `gapMs`. */
 export function seriesOf(events: readonly MemberEvent[], gapMs: number): readonly (readonly MemberEvent[])[] {
-  const series: MemberEvent[][] = []
-  for (const [i, event] of events.entries()) {
-    if (i === 0 || event.time - events[i - 1]!.until > gapMs) series.push([])
-    series.at(-1)!.push(event)
-  }
-  return series
+  return runsOf(events, (previous, event) => !(event.time - previous.until > gapMs))
 }

@@ -1,10 +1,11 @@
 /* All applications in a tree, with their sizes and problems. */
+
 import type { Application, Context, Module } from '../../apps/application.ts'
 import { reportUncovered } from '../../apps/coverage.ts'
 import { type DetectedApplication, findAll, MODULES } from '../../apps/detect.ts'
 import { createOwnerLookup } from '../../apps/nesting.ts'
-import { compareText } from '../../apps/node.ts'
 import { Report } from '../../apps/report.ts'
+import { ascending } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type InspectionResult, type InspectOptions, inspect } from './inspect.ts'
 import { reportUnknown } from './unknown-subtrees.ts'
@@ -50,7 +51,7 @@ export function inspectAll(options: InspectOptions): Promise<InspectionResult<Ap
       const allApplications = [...applications, ...others]
       // If nothing is found in a subtree, the enclosing application, if any, is reported instead.
       if (allApplications.length > 0 || survey.root.path === '/') reportUnknown(survey.root, allApplications, report)
-      return [...summaries, ...others.map(measure)].sort((a, b) => compareText(a.path, b.path))
+      return [...summaries, ...others.map(measure)].sort((a, b) => ascending(a.path, b.path))
     },
   })
 }

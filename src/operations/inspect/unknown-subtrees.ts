@@ -1,9 +1,10 @@
 /* Reports the large subtrees that belong to no known application. */
 
 import type { Application } from '../../apps/application.ts'
-import { compareText, type Size, type TreeNode } from '../../apps/node.ts'
+import type { Size, TreeNode } from '../../apps/node.ts'
 import { shell } from '../../apps/quoting.ts'
 import type { Report } from '../../apps/report.ts'
+import { ascending } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
 import { isWithin } from '../../support/znode-path.ts'
 
@@ -71,7 +72,7 @@ function findUnknown(root: TreeNode, { claimed, ancestors }: Claims): UnknownSub
     }
     if (isLarge(rest)) unknownSubtrees.push({ path: directory.path, ...rest })
   }
-  return unknownSubtrees.sort((a, b) => b.nodes - a.nodes || compareText(a.path, b.path))
+  return unknownSubtrees.sort((a, b) => b.nodes - a.nodes || ascending(a.path, b.path))
 }
 
 export function reportUnknown(root: TreeNode, applications: readonly Application[], report: Report): void {

@@ -1,6 +1,6 @@
 /* Plans "znode create". */
 
-import { aclSummary, isStoredAs, OPEN, PERM } from '../../change/znodes/acl.ts'
+import { aclSummary, isStoredAs, OPEN } from '../../change/znodes/acl.ts'
 import { CREATED, NO_PARENT } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { defaultAcl } from '../../change/znodes/default-acl.ts'
@@ -11,6 +11,7 @@ import { emptyParent } from '../../change/znodes/planner.ts'
 import { readStats, readZnode } from '../../change/znodes/read.ts'
 import { record } from '../../change/znodes/tally.ts'
 import { dataHash } from '../../change/znodes/undo-file.ts'
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { parentPath } from '../../support/znode-path.ts'

@@ -4,13 +4,14 @@
  */
 
 import type { Access } from '../../change/znodes/access.ts'
-import { aclSummary, PERM } from '../../change/znodes/acl.ts'
+import { aclSummary } from '../../change/znodes/acl.ts'
 import { DELETED, RECREATED } from '../../change/znodes/conditions.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { findDenial } from '../../change/znodes/denial.ts'
 import { type Acl, type Conflict, isFound, type LiveZnode } from '../../change/znodes/model.ts'
 import { subjectOrderNotes } from '../../change/znodes/parse-acl.ts'
 import { readStats } from '../../change/znodes/read.ts'
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'

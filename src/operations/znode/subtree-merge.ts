@@ -3,7 +3,7 @@
  * handled by the --on-conflict policy. A redacted znode is one whose secret value the export has left out.
  */
 
-import { OPEN, PERM, sameAcl, withoutMasked } from '../../change/znodes/acl.ts'
+import { OPEN, sameAcl, withoutMasked } from '../../change/znodes/acl.ts'
 import { aclAfterCopy } from '../../change/znodes/default-acl.ts'
 import {
   type Acl,
@@ -15,6 +15,7 @@ import {
   sameData,
 } from '../../change/znodes/model.ts'
 import { record, tally, tallyText } from '../../change/znodes/tally.ts'
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { isWithin } from '../../support/znode-path.ts'
 import type { ZnodeRecord } from '../../znodes/stream/record.ts'

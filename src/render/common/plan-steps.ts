@@ -17,7 +17,7 @@ export function stepLines({ kind, steps }: Plan, style: Style): readonly string[
   const width = Math.max(...steps.map(({ action }) => action.length))
   const line = ({ n, action, target, detail }: PlanStep): string =>
     `  ${n}. ${action.padEnd(width)}  ${printable(target)}  ${printable(detail)}\n`
-  return runsOf(steps, isNewFile).flatMap((run) => {
+  return runsOf(steps, (previous, step) => isNewFile(previous) && isNewFile(step)).flatMap((run) => {
     if (style.verbose || run.length <= LISTED_FILES) return run.map(line)
     const files = `${run.length} files in ${printable(commonDirectory(run.map(({ target }) => target)))}`
     return hiddenText(`  ${run[0]!.n}-${run.at(-1)!.n}. ${'write'.padEnd(width)}  ${files}`, style)

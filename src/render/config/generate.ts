@@ -4,6 +4,7 @@ import { basename, dirname, join, relative, sep } from 'node:path'
 import type { FileDiff } from '../../change/files/write.ts'
 import type { ExplainedMember } from '../../operations/config/generate/generate.ts'
 import type { PlanResult } from '../../support/change.ts'
+import { runsOf } from '../../support/group.ts'
 import { lineDiff } from '../../support/line-diff.ts'
 import { plural } from '../../support/plural.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -96,11 +97,6 @@ function topLevelEntry(file: string, output: string): string {
 function pathsText(paths: readonly string[]): string {
   // A member's directory is named after its id. Any other name gives NaN, and so never joins a range.
   const memberIdOf = (directory: string): number => Number(basename(directory))
-  const runs: string[][] = []
-  for (const path of new Set(paths)) {
-    const run = runs.at(-1)
-    if (run !== undefined && memberIdOf(path) === memberIdOf(run.at(-1)!) + 1) run.push(path)
-    else runs.push([path])
-  }
+  const runs = runsOf(new Set(paths), (previous, path) => memberIdOf(path) === memberIdOf(previous) + 1)
   return runs.flatMap((run) => (run.length > 2 ? `${run[0]} to ${run.at(-1)}` : run)).join(', ')
 }

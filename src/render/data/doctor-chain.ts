@@ -28,7 +28,7 @@ export function chainText({ chain, loss, prediction, evidence }: DoctorResult, s
   }
 
   // Consecutive intact logs form one run. A long run is shown as a single row unless --verbose is given.
-  const rows = runsOf(chain, isIntactLog).flatMap((run) => {
+  const rows = runsOf(chain, (previous, link) => isIntactLog(previous) && isIntactLog(link)).flatMap((run) => {
     if (!style.verbose && run.length > MAX_UNMERGED_LOGS) return [linkRow(mergeLogs(run), marks)]
     return run.flatMap((link) => [...gapRows(link), linkRow(link, marks)])
   })

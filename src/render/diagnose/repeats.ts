@@ -1,8 +1,8 @@
 /* Merges the findings of a diagnosis that differ only in their member or file. */
 
-import { listText } from '../../operations/diagnose/problem.ts'
 import type { DiagnosisFinding } from '../../operations/diagnose/result.ts'
 import { withoutServerName } from '../../serverlog/member-names.ts'
+import { listText } from '../../support/plural.ts'
 import { countOf } from '../common/amounts.ts'
 
 /** Members usually have the same settings and problems, so a finding is often repeated for each. */

@@ -1,9 +1,10 @@
 /* The sentences that summarize a diagnosis, in both the text and the HTML report. */
 
 import { startTimeOf } from '../../operations/diagnose/live/present.ts'
-import { listText, secondsText } from '../../operations/diagnose/problem.ts'
+import { secondsText } from '../../operations/diagnose/problem.ts'
 import { ELECTION_MS } from '../../operations/diagnose/quorum/waits.ts'
 import type { DiagnoseResult, DiagnosisFinding, LeaderlessPeriod } from '../../operations/diagnose/result.ts'
+import { listText } from '../../support/plural.ts'
 import { clockText, countOf, countText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
 

@@ -2,6 +2,7 @@
 
 import type { DiagnoseResult, LeaderlessPeriod, TimelineEvent } from '../../operations/diagnose/result.ts'
 import { isState } from '../../serverlog/events.ts'
+import { ascending } from '../../support/bigint.ts'
 import { countText, spanText } from '../common/amounts.ts'
 
 export interface TimelineRow {
@@ -38,15 +39,8 @@ export function timelineRows({ events, leaderless }: DiagnoseResult): readonly T
     })),
     ...leaderless.map((period) => ({ time: period.from, event: undefined, text: leaderlessText(period) })),
   ]
-  return rows.sort(byTime)
-}
-
-/** Rows without a time come first. */
-function byTime(a: TimelineRow, b: TimelineRow): number {
-  const timeA = a.time ?? ''
-  const timeB = b.time ?? ''
-  if (timeA < timeB) return -1
-  return timeA > timeB ? 1 : 0
+  // Rows without a time come first.
+  return rows.sort((a, b) => ascending(a.time ?? '', b.time ?? ''))
 }
 
 function collapseRepeats(events: readonly TimelineEvent[]): readonly Repeat[] {

@@ -117,7 +117,7 @@ export interface ReplayStart {
 }
 
 /**
- * The low-level data tree. Rows are handles that are valid until the next change. Both implementations give the same
+ * The low-level data tree. Rows are handles that are valid until the next change. Its oracle in the tests gives the same
  * results.
  */
 export interface TreeKernel {
@@ -163,8 +163,8 @@ export interface TreeKernel {
   find(path: Uint8Array): number
   /** All rows, in no particular order. */
   rows(): Uint32Array
-  /** A faster implementation of `Tree.walkRows`. */
-  walkRows?(root: number): Uint32Array
+  /** The rows below and including `root`, parents before children. */
+  walkRows(root: number): Uint32Array
   /** The length of the largest value. */
   largestValue(): number
   /** Whether any row refers to an ACL that is missing from `acls`, other than the open ACL. */

@@ -39,8 +39,7 @@ export function liveScan({ walk, readValues, readAclRef, unknownAcl }: LiveScanO
   }
 
   async function allMatches(test: ZnodeTest): Promise<readonly Znode[] | 'missing'> {
-    const batches: (readonly Znode[])[] = []
-    for await (const batch of matchesInBatches(test)) batches.push(batch)
+    const batches = await Array.fromAsync(matchesInBatches(test))
     // An existing subtree yields at least one batch, even if nothing in it matches.
     return batches.length === 0 ? 'missing' : batches.flat()
   }

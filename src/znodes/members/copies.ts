@@ -9,9 +9,10 @@
  * At a barrier, every member must reach the highest zxid of any reply, because `sync` is not a quorum operation.
  */
 
-import { aclSummary, isMasked, PERM, sameAcl } from '../../change/znodes/acl.ts'
+import { aclSummary, isMasked, sameAcl } from '../../change/znodes/acl.ts'
 import { type FoundZnode, isFound, type LiveZnode, SYSTEM_PATH, sameData } from '../../change/znodes/model.ts'
 import { nodeKind } from '../../formats/snapshot/node.ts'
+import { PERM } from '../../formats/txnlog/perms.ts'
 import { sha256 } from '../../support/sha256.ts'
 import type { ZnodeCopy, ZnodeVersion } from '../../tree/verdict/znodes.ts'
 

@@ -6,12 +6,13 @@ import { nodePieces } from '../../../src/datadir/write/node-pieces.ts'
 import { juteWriter } from '../../../src/formats/jute/writer.ts'
 import { createWasmTree } from '../../../src/tree/kernel/wasm-tree.ts'
 import { loadSnapshot } from '../../../src/tree/load.ts'
-import { createTree } from '../../../src/tree/tree.ts'
+import { createTree, rowOf } from '../../../src/tree/tree.ts'
 import { writeNode } from '../../helpers/builders/encode.ts'
 import { readBytes } from '../../helpers/builders/log.ts'
 import { BASE, COMPRESSIONS, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { seeded } from '../../helpers/fixtures/fixtures.ts'
 import { createPlainTree } from '../../helpers/oracles/kernels/tree.ts'
+import { plainWalk } from '../../helpers/oracles/kernels/tree-walk.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-node-pieces-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -60,12 +61,10 @@ describe.each([
 
   test('the order of the rows is the same with and without the fast walk', async () => {
     const nested = [...BASE, ...['/a', '/a/b', '/a/b/c', '/a/d', '/e', '/e/f', '/a/g'].map((path) => node(path))]
-    const [fast, plain] = [newKernel()!, { ...newKernel()!, walkRows: undefined as never }].map((kernel) =>
-      createTree({ limit: 1 << 20, kernel }),
-    )
-    for (const tree of [fast!, plain!]) await loadSnapshot(tree, readBytes(snapshot(nested)), 0)
-    expect(fast!.walkRows()).toHaveLength(nested.length)
-    expect(fast!.walkRows()).toEqual(plain!.walkRows())
+    const tree = createTree({ limit: 1 << 20 })
+    await loadSnapshot(tree, readBytes(snapshot(nested)), 0)
+    expect(tree.walkRows()).toHaveLength(nested.length)
+    expect(tree.walkRows()).toEqual(plainWalk(tree.kernel, rowOf(tree.kernel, '/')))
   })
 
   test('a file that has become shorter is noticed', async () => {

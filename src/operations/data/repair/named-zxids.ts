@@ -3,12 +3,13 @@
  * start. Another fault may have prevented the start at that time, so the loss of data that was only in such a snapshot
  * was never reported.
  */
+
 import { basename } from 'node:path'
 import { listBundles } from '../../../change/files/read-bundles.ts'
 import type { Bundle } from '../../../change/files/undo-bundle.ts'
-import { lstatOf } from '../../../change/files/undo-state.ts'
 import { snapshotFile } from '../../../datadir/data-files.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
+import { lstatOf } from '../../../io/confirm.ts'
 import type { Examination } from '../doctor/examine.ts'
 
 export async function namedZxids(examination: Examination): Promise<readonly bigint[]> {

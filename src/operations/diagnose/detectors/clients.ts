@@ -3,8 +3,9 @@
 import { phraseOf } from '../../../serverlog/advice/advice.ts'
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
 import { groupDefinedBy } from '../../../support/group.ts'
+import { listText } from '../../../support/plural.ts'
 import { mayBeAtLeast, mayBeAtMost, mayBeBetween } from '../incidents/unknown-times.ts'
-import { listText, type Problem, recoveredAt } from '../problem.ts'
+import { type Problem, recoveredAt } from '../problem.ts'
 
 /** A client reconnects within this time while a server restarts or a leader is elected. */
 const RECONNECT_MS = 30_000

@@ -4,9 +4,10 @@
  */
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
+import { listText } from '../../../support/plural.ts'
 import { QUIET_MS } from '../incidents/recency.ts'
 import { mayBeAtLeast, mayBeAtMost } from '../incidents/unknown-times.ts'
-import { lastTime, listText } from '../problem.ts'
+import { lastTime } from '../problem.ts'
 import { ELECTION_MS } from '../quorum/waits.ts'
 
 const MAX_COUNTERPARTS = 3

@@ -1,8 +1,9 @@
 /* Findings for servers that use the same id. */
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
+import { listText } from '../../../support/plural.ts'
 import { restartAfter } from '../incidents/later-states.ts'
-import { listText, type Problem } from '../problem.ts'
+import type { Problem } from '../problem.ts'
 
 const DUPLICATE_ID = 'diagnose.duplicate-id'
 

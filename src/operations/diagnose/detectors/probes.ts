@@ -6,8 +6,9 @@
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
 import { PLAINTEXT_CLIENT } from '../../../serverlog/rules/runtime.ts'
 import { groupDefinedBy } from '../../../support/group.ts'
+import { listText } from '../../../support/plural.ts'
 import { mayBeAtLeast, mayBeAtMost } from '../incidents/unknown-times.ts'
-import { lastTime, listText, occurrences, seriesOf } from '../problem.ts'
+import { lastTime, occurrences, seriesOf } from '../problem.ts'
 
 /** The kinds of events that a parse error can be classified as. */
 const MAY_BE_UNPARSABLE = /^(?:oversized|unlisted|unknown|sasl|client-mismatch)/

@@ -5,9 +5,10 @@
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
 import { groupDefinedBy } from '../../../support/group.ts'
+import { listText } from '../../../support/plural.ts'
 import { servingAfter } from '../incidents/later-states.ts'
 import { mayBeAtLeast, mayBeAtMost } from '../incidents/unknown-times.ts'
-import { lastTime, listText, namesOf, occurrences, type Problem } from '../problem.ts'
+import { lastTime, namesOf, occurrences, type Problem } from '../problem.ts'
 
 /** Members that start an election together have dialed their peers within this time. */
 const DIALING_MS = 10_000

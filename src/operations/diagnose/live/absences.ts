@@ -1,11 +1,10 @@
 /* Findings for unresponsive members, based on the state of their hosts. */
 
 import type { Finding } from '../../../support/finding.ts'
-import { plural } from '../../../support/plural.ts'
+import { listText, plural } from '../../../support/plural.ts'
 import { collectFinding } from '../collect/findings.ts'
 import type { CollectedMember, CollectedUnit } from '../collect/result.ts'
 import type { Draft } from '../draft.ts'
-import { listText } from '../problem.ts'
 import type { DiagnosisFinding, Present, PresentMember } from '../result.ts'
 import { isInCrashLoop } from './present.ts'
 

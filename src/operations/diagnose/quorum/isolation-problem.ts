@@ -1,7 +1,8 @@
 /* Describes a member that was cut off from its peers, as network.ts detects it. */
 
 import type { MemberEvent } from '../../../serverlog/members.ts'
-import { listText, type Problem, recoveredAt, secondsText } from '../problem.ts'
+import { listText } from '../../../support/plural.ts'
+import { type Problem, recoveredAt, secondsText } from '../problem.ts'
 import type { Isolation } from './network.ts'
 
 export function isolationProblem({

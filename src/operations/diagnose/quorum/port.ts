@@ -1,10 +1,11 @@
 /* Findings for a quorum port that is blocked while the election port is open. */
 
 import type { History, MemberEvent } from '../../../serverlog/members.ts'
+import { listText } from '../../../support/plural.ts'
 import { nextLastingService, recoveryOfAll, servingAfter } from '../incidents/later-states.ts'
 import { incidentsOf } from '../incidents/recency.ts'
 import { mayBeAtMost } from '../incidents/unknown-times.ts'
-import { lastTime, listText, namesOf, type Problem } from '../problem.ts'
+import { lastTime, namesOf, type Problem } from '../problem.ts'
 import { JOINING_MS } from './waits.ts'
 
 /** A follower tries its leader several times. These words mark a late attempt, a timeout or the final failure. */

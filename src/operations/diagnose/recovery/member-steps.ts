@@ -1,8 +1,8 @@
 /* The steps that protect the members' data and bring the members back. Pure. */
 
 import { forbidsStop } from '../../../support/finding.ts'
+import { listText } from '../../../support/plural.ts'
 import type { Draft } from '../draft.ts'
-import { listText } from '../problem.ts'
 import type { MemberCondition } from '../result.ts'
 import { type Evidence, isError, type MemberFacts } from './evidence.ts'
 import { hasOtherHistory, historyChoice } from './histories.ts'

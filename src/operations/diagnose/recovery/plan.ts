@@ -8,9 +8,9 @@
 
 import { diagnoseCommand } from '../../../ensemble/remedies.ts'
 import { NEEDS_HOSTS } from '../../../support/advice.ts'
+import { listText } from '../../../support/plural.ts'
 import { type Draft, worded } from '../draft.ts'
 import { isCause } from '../finding-roles.ts'
-import { listText } from '../problem.ts'
 import type { DiagnoseResult } from '../result.ts'
 import { type Evidence, memberFacts } from './evidence.ts'
 import { memberSteps } from './member-steps.ts'

@@ -1,9 +1,9 @@
 /* The steps for the present faults that no repair, start or restart removes. Pure. */
 
 import { groupDefinedBy } from '../../../support/group.ts'
+import { listText } from '../../../support/plural.ts'
 import type { Draft } from '../draft.ts'
 import { isSymptom } from '../finding-roles.ts'
-import { listText } from '../problem.ts'
 import { readingStep, remedyStep, type Step } from './steps.ts'
 
 export const LOST_DATA = /^health\.(?:zxid-back|tree-shrank)|^diagnose\.client-ahead/

@@ -65,8 +65,7 @@ export function shellIn(source: OfflineTree): Shell {
     const match = glob === undefined || glob.startsWith('/') ? glob : childPath(escapeGlob(cwd), glob)
     // One extra result shows whether there are more.
     const criteria = { below: glob?.startsWith('/') ? '/' : cwd, path: match, limit: MAX_FOUND + 1 }
-    const znodes: Znode[] = []
-    for await (const znode of findZnodes(source, criteria)) znodes.push(znode)
+    const znodes = await Array.fromAsync(findZnodes(source, criteria))
     return { kind: 'found', znodes: znodes.slice(0, MAX_FOUND), more: znodes.length > MAX_FOUND }
   }
   return {

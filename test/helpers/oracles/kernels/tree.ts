@@ -28,6 +28,7 @@ import { plainApply } from './tree-apply.ts'
 import { type FramedNode, frameNode, latin1, pathStop } from './tree-load.ts'
 import { type PlainNode, plainNodes } from './tree-nodes.ts'
 import { compareDigest, countApplied, replayState } from './tree-replay.ts'
+import { plainWalk } from './tree-walk.ts'
 
 export function createPlainTree(): TreeKernel {
   const log = plainKernel()
@@ -153,6 +154,9 @@ export function createPlainTree(): TreeKernel {
     digestWithPzxid: (row, pzxid) => nodes.digestOf({ ...nodeOf(row), stat: { ...nodeOf(row).stat, pzxid } }),
     find: (path) => nodes.get(latin1(path))?.row ?? NO_ROW,
     rows: () => Uint32Array.from(nodes.all(), (node) => node.row),
+    walkRows(root) {
+      return plainWalk(this, root)
+    },
     largestValue: () => [...nodes.all()].reduce((largest, { value }) => Math.max(largest, value.length), 0),
     hasUndefinedAcl: () => [...nodes.all()].some(({ acl }) => acl !== OPEN_ACL_REF && !acls.lists.has(acl)),
     parentOf(row) {

@@ -3,25 +3,21 @@
 import { dataFinding } from '../../../../datadir/startup/findings.ts'
 import type { Loss } from '../../../../datadir/startup/loss.ts'
 import { stepsOnMemberHost } from '../../../../support/advice.ts'
-import { ascending, hex64 } from '../../../../support/bigint.ts'
+import { hex64 } from '../../../../support/bigint.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import { quoted } from '../../../../support/shell-words.ts'
+import { mergeSpans } from './peer-spans.ts'
 
 const MAX_LISTED_RANGES = 3
 
 /** Adjacent and overlapping ranges are merged. */
 export function lostRangesText(losses: readonly Loss[]): string {
-  const known = losses.flatMap(({ firstZxid: first, lastZxid: last }) =>
-    first === null || last === null ? [] : [{ first, last }],
+  const known = losses.flatMap(({ firstZxid, lastZxid }) =>
+    firstZxid === null || lastZxid === null ? [] : [{ firstZxid, lastZxid }],
   )
-  const ranges: { first: bigint; last: bigint }[] = []
-  for (const range of known.sort((a, b) => ascending(a.first, b.first))) {
-    const previous = ranges.at(-1)
-    if (previous === undefined || range.first > previous.last + 1n) ranges.push(range)
-    else if (range.last > previous.last) previous.last = range.last
-  }
+  const ranges = mergeSpans(known)
   if (ranges.length === 0) return 'unknown transactions'
-  const texts = ranges.slice(0, MAX_LISTED_RANGES).map(({ first, last }) => `${hex64(first)} to ${hex64(last)}`)
+  const texts = ranges.slice(0, MAX_LISTED_RANGES).map((span) => `${hex64(span.firstZxid)} to ${hex64(span.lastZxid)}`)
   return `the transactions ${texts.join(', ')}${ranges.length > MAX_LISTED_RANGES ? ' and more' : ''}`
 }
 

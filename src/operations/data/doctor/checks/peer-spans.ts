@@ -52,7 +52,7 @@ function addZxid(spans: Span[], zxid: bigint): void {
   }
 }
 
-function mergeSpans(spans: readonly Span[]): readonly Span[] {
+export function mergeSpans(spans: readonly Span[]): readonly Span[] {
   const sorted = [...spans].sort((a, b) => (a.firstZxid < b.firstZxid ? -1 : 1))
   const merged: Span[] = []
   for (const span of sorted) {
