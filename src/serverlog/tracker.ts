@@ -156,12 +156,7 @@ export class Tracker {
 
   private groupsOf(run: Run): Groups {
     const writer = run.isClient ? 'client' : (run.id ?? run.inheritedId)
-    let groups = this.unexplainedGroups.get(writer)
-    if (groups === undefined) {
-      groups = this.store.newGroups()
-      this.unexplainedGroups.set(writer, groups)
-    }
-    return groups
+    return this.unexplainedGroups.getOrInsertComputed(writer, () => this.store.newGroups())
   }
 
   private writerOf(match: Match, { writer, routine }: Verdict): Run {

@@ -118,7 +118,7 @@ async function readContents(snapshot: SnapshotFile, options: JudgeOptions): Prom
   return { checks, leak, scan, endPart: endPart! }
 }
 
-function readOptionsOf({ settings, signal, progress }: JudgeOptions): ReadSnapshotOptions {
+export function readOptionsOf({ settings, signal, progress }: JudgeOptions): ReadSnapshotOptions {
   return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
 }
 

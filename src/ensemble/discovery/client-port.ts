@@ -3,13 +3,9 @@
 import type { ServerLine } from '../../config/ensemble.ts'
 import { memberDefaults } from '../../config/inventory/from-config.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import type { HostPort } from '../../support/host-port.ts'
 import { memberIdOf, type Sighted } from './member-id.ts'
 import { type HostReport, outsideContainers } from './report.ts'
-
-export interface Listener {
-  readonly host: string
-  readonly port: number
-}
 
 const ANY_HOST = '0.0.0.0'
 
@@ -19,7 +15,7 @@ export function ownEntryOf(sighted: Sighted): ServerLine | undefined {
 }
 
 /** The plaintext and TLS ports, from zoo.cfg and from the server's own entry. */
-export function clientListenersOf(sighted: Sighted): readonly Listener[] {
+export function clientListenersOf(sighted: Sighted): readonly HostPort[] {
   const { settings } = sighted.server
   if (settings === undefined) return []
   const entry = ownEntryOf(sighted)

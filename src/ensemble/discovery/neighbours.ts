@@ -3,7 +3,8 @@
 import { memberDefaults } from '../../config/inventory/from-config.ts'
 import { DEFAULT_PORTS } from '../../config/inventory/inventory.ts'
 import { hostKind } from '../../config/topology.ts'
-import { clientListenersOf, type Listener, ownEntryOf } from './client-port.ts'
+import type { HostPort } from '../../support/host-port.ts'
+import { clientListenersOf, ownEntryOf } from './client-port.ts'
 import { distinctServers, type FoundServer, type HostReport, outsideContainers } from './report.ts'
 
 export interface Neighbours {
@@ -49,14 +50,14 @@ function hasUnit(server: FoundServer, { servers, unitConfigs }: HostReport): boo
   return withUnit.some((other) => distinctServers([other, server]).length === 1)
 }
 
-function listenersOf(server: FoundServer, report: HostReport): readonly Listener[] {
+function listenersOf(server: FoundServer, report: HostReport): readonly HostPort[] {
   const addresses = ownEntryOf({ server, report })?.addresses ?? []
   const quorumListeners = addresses.map(({ host, quorumPort }) => ({ host, port: quorumPort }))
   return [...clientListenersOf({ server, report }), ...quorumListeners]
 }
 
 function sharePort(server: FoundServer, other: FoundServer, report: HostReport): boolean {
-  const collide = (a: Listener, b: Listener): boolean =>
+  const collide = (a: HostPort, b: HostPort): boolean =>
     a.port === b.port && (a.host === b.host || [a, b].some(({ host }) => hostKind(host) === 'wildcard'))
   const otherListeners = listenersOf(other, report)
   return listenersOf(server, report).some((listener) => otherListeners.some((each) => collide(listener, each)))

@@ -6,6 +6,7 @@
  * The root's path is empty. cversion counts only child creations; clients see twice that, minus the child count.
  */
 
+import { textOf } from '../../support/utf8-text.ts'
 import { INT_BYTES } from '../jute/sizes.ts'
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 
@@ -155,4 +156,9 @@ export function statInDigestOrder(aclAndStat: Uint8Array): Uint8Array {
     aclAndStat.subarray(STAT.pzxid),
     aclAndStat.subarray(STAT.ctime, STAT.pzxid),
   ])
+}
+
+/** A snapshot stores the root's path as empty. */
+export function pathText(path: Uint8Array): string {
+  return path.length === 0 ? '/' : textOf(path)
 }

@@ -18,11 +18,11 @@ export class MissingContainerError extends ZkopsError {}
 
 const NOT_FOUND = 127
 
-interface FailureContext {
+export interface FailureContext {
   readonly signal: AbortSignal
   /** The name of the executor in messages. */
   readonly name?: string
-  /** Set if the script ran in a temporary container. */
+  /** The arguments of the container engine that start a temporary container for the script. */
   readonly temporary?: readonly string[] | undefined
 }
 

@@ -19,18 +19,15 @@ import { containerOf } from '../platform/container.ts'
 import { type Executor, type Invocation, throughExec } from './command.ts'
 import { type Frame, FrameReader, withPrelude, wrapInFrame } from './frame.ts'
 import { type RunOptions, runCommand } from './run.ts'
-import { executorName, explainIncompleteFrame } from './script-failure.ts'
+import { executorName, explainIncompleteFrame, type FailureContext } from './script-failure.ts'
 import { loader, type Transport } from './script-loader.ts'
 import { scriptTimeoutMs } from './time-limit.ts'
 
-export interface ScriptOptions {
-  readonly signal: AbortSignal
+export interface ScriptOptions extends FailureContext {
   readonly timeoutMs?: number | undefined
   /** The positional parameters of the script. */
   readonly args?: readonly string[]
   readonly input?: RunOptions['input']
-  /** The arguments of the container engine that start a temporary container for the script. */
-  readonly temporary?: readonly string[] | undefined
   /** The script is terminated if its output exceeds this size. */
   readonly maxBytes?: number
   /** Receives the script's output as it arrives, without a size limit. The result then holds only its tail. */
@@ -38,8 +35,6 @@ export interface ScriptOptions {
   readonly backlog?: RunOptions['backlog']
   /** Receives all output so far, whenever more has arrived. */
   readonly onText?: (text: string) => void
-  /** The name of the executor in messages. */
-  readonly name?: string
 }
 
 export interface ScriptResult extends Frame {

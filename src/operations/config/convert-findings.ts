@@ -19,7 +19,8 @@ export interface Converted {
   readonly result: ConvertedMember
 }
 
-interface ReleaseOptions {
+export interface ReleaseOptions {
+  /** The release that the members run now. */
   readonly from?: string | undefined
   readonly zookeeper: string | undefined
   readonly layout: Layout

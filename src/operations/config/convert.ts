@@ -21,15 +21,11 @@ import { readPassedConfig } from '../../datadir/installation/passed-config.ts'
 import { refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { draftsOf, textOf } from './convert-drafts.ts'
-import { type Converted, findingsOf, releaseFindings } from './convert-findings.ts'
+import { type Converted, findingsOf, type ReleaseOptions, releaseFindings } from './convert-findings.ts'
 import { conversionRefusal } from './convert-refusal.ts'
 
-export interface ConvertOptions {
+export interface ConvertOptions extends ReleaseOptions {
   readonly path: string
-  readonly zookeeper: string | undefined
-  /** The release that the members run now. */
-  readonly from?: string | undefined
-  readonly layout: Layout
   /** The output directory, or undefined to convert in place. */
   readonly output: string | undefined
   /** The configuration directory on the members (default: the current location of the files). */

@@ -12,7 +12,7 @@ import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { raisedEpoch } from '../../datadir/write/member-texts.ts'
 import type { MemberLocation } from '../../input/member/open.ts'
 import { openInput } from '../../input/open.ts'
-import { makePlan, type Plan, type Refusal } from '../../support/change.ts'
+import { type JudgedPlan, makePlan } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
 import { copiedTexts } from '../config/joiner/service-source.ts'
@@ -38,10 +38,7 @@ export interface Recovery extends Pick<OldMembers, 'lost'> {
   readonly accepted: bigint
 }
 
-interface RecoveryDraft {
-  readonly plan: Plan
-  readonly findings: readonly Finding[]
-  readonly refused: Refusal | null
+interface RecoveryDraft extends JudgedPlan {
   readonly recovery: Recovery
   readonly oldEnsemble: OldMembers
 }

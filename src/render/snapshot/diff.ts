@@ -8,7 +8,7 @@
  */
 
 import type { AclTable } from '../../formats/snapshot/acls.ts'
-import { nodeKind, ttlMs } from '../../formats/snapshot/node.ts'
+import { nodeKind, pathText, ttlMs } from '../../formats/snapshot/node.ts'
 import {
   CHANGE_FIELDS,
   type ChangeField,
@@ -24,7 +24,7 @@ import { printable, type Style } from '../common/style.ts'
 import type { TxnTextOptions } from '../log/txn-text.ts'
 import { dataText } from '../log/value-text.ts'
 import { nodeAclText } from './dump-text.ts'
-import { type ChangeLine, nodeFields, pathText } from './json.ts'
+import { type ChangeLine, nodeFields } from './json.ts'
 
 export interface SnapshotDiffOptions extends TxnTextOptions {
   readonly format: 'text' | 'jsonl'

@@ -6,7 +6,7 @@
 
 import { publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
-import { nodeAt, nodeKind, ttlMs } from '../../formats/snapshot/node.ts'
+import { nodeAt, nodeKind, pathText, ttlMs } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { csvField, csvLine, csvRow } from '../common/csv.ts'
@@ -15,7 +15,7 @@ import type { WriteBytes } from '../log/fast-lines.ts'
 import { dataValue, timeText } from '../log/txn-json.ts'
 import type { SnapshotRenderer, SnapshotRenderOptions } from './dump.ts'
 import { emitNonZnodeEntries } from './dump-jsonl.ts'
-import { nodeAclJson, pathText } from './json.ts'
+import { nodeAclJson } from './json.ts'
 import { type NodeForm, nodeWriter } from './node-writer.ts'
 
 const CSV_COLUMNS = [

@@ -12,7 +12,7 @@
  */
 
 import type { AclTable } from '../../formats/snapshot/acls.ts'
-import { type NodeKind, nodeAt, nodeKind, ttlMs } from '../../formats/snapshot/node.ts'
+import { type NodeKind, nodeAt, nodeKind, pathText, ttlMs } from '../../formats/snapshot/node.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { printable } from '../common/style.ts'
@@ -21,7 +21,6 @@ import { timeText } from '../log/txn-json.ts'
 import { aclText, type TxnTextOptions, ZXID_WIDTH } from '../log/txn-text.ts'
 import { dataText } from '../log/value-text.ts'
 import type { SnapshotRenderer, SnapshotRenderOptions } from './dump.ts'
-import { pathText } from './json.ts'
 import { nodeWriter } from './node-writer.ts'
 
 const TIME_WIDTH = 'YYYY-MM-DD hh:mm:ss.sss'.length

@@ -10,10 +10,10 @@ import {
   type NodeStat,
   nodeAt,
   nodeKind,
+  pathText,
   type SnapshotNode,
   ttlMs,
 } from '../../formats/snapshot/node.ts'
-import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeChange } from '../../operations/snapshot/diff/compare.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/bigint.ts'
@@ -64,10 +64,6 @@ export interface ChangeLine {
 export function nodeJson(batch: NodeDumpBatch, row: number, options: TxnJsonOptions): SnapshotLine {
   const node = nodeAt(batch, row)
   return { kind: 'node', path: pathText(node.path), ...nodeFields(node, batch.acls, options, batch.decode) }
-}
-
-export function pathText(path: Uint8Array): string {
-  return path.length === 0 ? '/' : textOf(path)
 }
 
 /** Returns all fields of a znode except its path. */

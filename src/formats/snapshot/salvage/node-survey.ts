@@ -19,7 +19,7 @@ import { INT_BYTES, LONG_BYTES } from '../../jute/sizes.ts'
 import { textOf } from '../../txnlog/filter.ts'
 import { NO_PREVIOUS_NODE, type SnapshotInput } from '../input.ts'
 import { NODE_FLAG, NODE_STOP, type NodeStop, ROW, ROW_WORDS, type SnapshotKernel } from '../kernel/kernel.ts'
-import { AFTER_DATA_BYTES, END_PATH_BYTES, SLASH } from '../node.ts'
+import { AFTER_DATA_BYTES, END_PATH_BYTES, pathText, SLASH } from '../node.ts'
 import { frameBytes, isPlausibleNode, plausiblePath, plausibleStat, UNCHECKED_BYTES } from '../plausible.ts'
 import { Siblings } from '../siblings.ts'
 import { type MatchKind, NodeSearch, type NodeSearchOptions } from './node-search.ts'
@@ -317,11 +317,6 @@ export class NodeSurvey {
       this.previousKind = 'none'
     }
   }
-}
-
-/** A snapshot stores the root's path as empty. */
-function pathText(path: Uint8Array): string {
-  return path.length === 0 ? '/' : textOf(path)
 }
 
 function parentLength(path: Uint8Array): number {

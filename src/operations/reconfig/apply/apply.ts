@@ -29,33 +29,22 @@ import { noProgress } from '../../../support/progress.ts'
 import type { SecretJudgement } from '../checks/secrets.ts'
 import type { Joining } from '../install/install.ts'
 import { entriesOf } from '../observe/current-state.ts'
-import {
-  type CommittedConfig,
-  type EnsembleObservation,
-  type JoinerObservation,
-  observeAgain,
-  readCommittedConfig,
-} from '../observe/observe.ts'
-import type { ReconfigJournal, ReconfigStep } from '../plan/plan.ts'
-import type { Acceptable } from '../plan/refusals.ts'
+import { type CommittedConfig, type JoinerObservation, observeAgain, readCommittedConfig } from '../observe/observe.ts'
+import type { ReconfigJournal } from '../plan/plan.ts'
 import type { CompletedUndo } from '../plan/undo-request.ts'
 import { verifyReconfig } from '../verify/verify.ts'
 import { addressesAfter } from './addresses-after.ts'
-import { joinersReady, requirePreflight } from './gates.ts'
+import { type GateContext, joinersReady, requirePreflight } from './gates.ts'
 import { request, versionChangedError } from './request.ts'
 import { type MembershipStep, ofKind, planOf, type StepOf, settledNumbers, stepsOf } from './steps.ts'
 import type { Stop } from './stop-plan.ts'
 import { stopRemoved } from './stop-removed.ts'
 
-export interface ReconfigWork<Base extends PlanBase = PlanBase> extends Omit<CompletedUndo, 'undo'> {
+export interface ReconfigWork<Base extends PlanBase = PlanBase> extends GateContext, Omit<CompletedUndo, 'undo'> {
   /** The plan, apart from its steps (steps.ts). */
   readonly draft: Omit<Plan<Base>, 'id' | 'steps'>
-  readonly requests: readonly ReconfigStep[]
+
   readonly committed: CommittedConfig
-  /** The ensemble as it was observed for the plan. */
-  readonly seen: EnsembleObservation
-  /** The accepted risks, which the journal records for a resume. */
-  readonly accept: readonly Acceptable[]
   /** The members that the whole change removes. */
   readonly leaving: readonly ObservedMember[]
   readonly stops: readonly Stop[]
@@ -66,7 +55,6 @@ export interface ReconfigWork<Base extends PlanBase = PlanBase> extends Omit<Com
   readonly record?: readonly Phase[]
   /** The journal being resumed, and the number of completed requests. */
   readonly resumed: { readonly journal: Journal; readonly done: number } | null
-  readonly signal: AbortSignal
 }
 
 /** Throws `refused.*` if nothing was changed, and `stopped.*` if the change is incomplete. */

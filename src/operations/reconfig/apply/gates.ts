@@ -22,10 +22,11 @@ import { currentStateOf } from '../plan/planner-input.ts'
 import type { Acceptable } from '../plan/refusals.ts'
 import { addressesAfter } from './addresses-after.ts'
 
-interface GateContext {
+export interface GateContext {
   /** The ensemble as it was observed for the plan. */
   readonly seen: EnsembleObservation
   readonly requests: readonly ReconfigStep[]
+  /** The accepted risks, which the journal records for a resume. */
   readonly accept: readonly Acceptable[]
   readonly signal: AbortSignal
 }

@@ -15,11 +15,7 @@ export class FindingCollector {
   private readonly byCode = new Map<string, { readonly listed: Finding[]; count: number }>()
 
   add(code: string, createFinding: () => Omit<Finding, 'code'>): void {
-    let group = this.byCode.get(code)
-    if (group === undefined) {
-      group = { listed: [], count: 0 }
-      this.byCode.set(code, group)
-    }
+    const group = this.byCode.getOrInsertComputed(code, () => ({ listed: [], count: 0 }))
     group.count++
     if (group.listed.length < MAX_LISTED) group.listed.push({ code, ...createFinding() })
   }

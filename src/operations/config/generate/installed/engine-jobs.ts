@@ -24,7 +24,7 @@ export interface EngineJobs {
   readonly steps: readonly string[]
 }
 
-interface EngineOptions extends ExtraRequest {
+export interface EngineOptions extends ExtraRequest {
   readonly target: TargetBase
   readonly sudo: boolean
   readonly output: string

@@ -15,7 +15,6 @@ import { GET_HOSTS } from '../../../../support/advice.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
 import { repositoryFindings, repositoryOf } from '../extras/backup-jobs.ts'
 import { copySteps } from '../extras/credential-copies.ts'
-import type { ExtraRequest } from '../extras/index.ts'
 import { hasPersonalFiles } from '../extras/job-credentials.ts'
 import { withJobInstallers } from '../extras/jobs.ts'
 import { foundMembers, type InventoryMembers, inventoryMembers } from '../from-inventory.ts'
@@ -23,19 +22,16 @@ import { defaultNameFindings, type GenerateOptions } from '../generate.ts'
 import { checkedName } from '../options.ts'
 import { staleFileFindings } from '../stale-files.ts'
 import { probeQuorumTls } from './election-ports.ts'
-import { engineJobs } from './engine-jobs.ts'
+import { type EngineOptions, engineJobs } from './engine-jobs.ts'
 import { type MemberHostFacts, readMember, type UnreadMember } from './members.ts'
 import { metricsPortOf, prometheusSteps } from './metrics.ts'
 import { filesFor, type InstalledEnsemble } from './placement.ts'
 import { arePods, nameOfPods, withoutMetricsJob } from './pods.ts'
 import { installSteps, type JobHost } from './steps.ts'
 
-export interface JobsOptions extends ExtraRequest, Pick<GenerateOptions, 'name' | 'zookeeper' | 'mailTo'> {
+export interface JobsOptions extends EngineOptions, Pick<GenerateOptions, 'name' | 'zookeeper' | 'mailTo'> {
   /** The user has not passed --name. */
   readonly hasDefaultName: boolean
-  readonly output: string
-  readonly sudo: boolean
-  readonly target: TargetBase
   readonly saved: SavedEnsemble | undefined
   readonly signal: AbortSignal
 }

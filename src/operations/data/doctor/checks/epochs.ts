@@ -5,6 +5,7 @@ import { numberIn, readEpochFiles } from '../../../../datadir/startup/epoch/file
 import { epochAcceptance } from '../../../../datadir/startup/epoch/foreign.ts'
 import { signedEpochOf } from '../../../../datadir/startup/epoch/start.ts'
 import type { JudgeOptions } from '../../../../datadir/startup/judge-snapshot.ts'
+import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import { snapshotFilesIn } from '../../../../datadir/startup/listing.ts'
 import { untrustedEpochReason } from '../../../../datadir/startup/member-start.ts'
 import type { Start } from '../../../../datadir/startup/predict.ts'
@@ -17,7 +18,6 @@ import { ENSEMBLE_DATA, foreignDataFindings, peerEpochs, suspiciousEpochs } from
 import { quarantine, type RemedyContext } from '../remedies/proposals.ts'
 import { startWithout } from '../remedies/quarantine-loss.ts'
 import { NOTHING, type Proposal, repairCommand } from '../remedies/remedy.ts'
-import { readOptions } from '../remedies/repairable.ts'
 
 /** Finds epoch files that a member accepts, but that cause harm later. `peers` are paths as the user passed them. */
 export async function suspiciousEpochFindings(
@@ -38,7 +38,7 @@ export async function suspiciousEpochFindings(
 async function membersAt(peers: readonly string[], options: JudgeOptions): Promise<readonly MemberEpochs[]> {
   const members: MemberEpochs[] = []
   for (const peer of peers) {
-    const peerMembers = await readMembers({ ...readOptions(options), directories: [peer] }, 'quick').catch(
+    const peerMembers = await readMembers({ ...readOptionsOf(options), directories: [peer] }, 'quick').catch(
       ignoreKinds('input'),
     )
     members.push(...(peerMembers ?? []))

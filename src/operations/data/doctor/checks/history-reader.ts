@@ -3,6 +3,7 @@
 import type { NamedSnapshot } from '../../../../datadir/data-files.ts'
 import { dataFinding } from '../../../../datadir/startup/findings.ts'
 import type { JudgeOptions } from '../../../../datadir/startup/judge-snapshot.ts'
+import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import type { NamedLog } from '../../../../datadir/startup/listing.ts'
 import { batchesOf } from '../../../../datadir/startup/log-scan.ts'
 import { pickSnapshot } from '../../../../datadir/startup/pick-snapshot.ts'
@@ -16,7 +17,6 @@ import { beginsEpoch, follows } from '../../../../formats/zxid.ts'
 import { hex64 } from '../../../../support/bigint.ts'
 import type { Finding } from '../../../../support/finding.ts'
 import { createTree, type Tree } from '../../../../tree/tree.ts'
-import { readOptions } from '../remedies/repairable.ts'
 import { salvageRemedy } from './lost-ranges.ts'
 
 /** Whether no transaction is missing between `position` and `zxid`. A position of 0 is the start of the history. */
@@ -72,7 +72,7 @@ export class HistoryReader {
     // The generator's return value describes how the log ends.
     const hidden = next.value?.kind === 'records' ? next.value.rest.hidden : null
     if (hidden === null) return
-    const options = readOptions(this.options)
+    const options = readOptionsOf(this.options)
     if (await isReplaced({ log, end: next.value!, lastZxid: this.position }, logs, options)) return
     this.hiddenRecords = { ...hidden, file: log.file }
   }

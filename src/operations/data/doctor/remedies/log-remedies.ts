@@ -1,9 +1,11 @@
 /* Remedies for transaction logs that are damaged, compressed or incomplete. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { UNDO_DIRECTORY } from '../../../../change/files/undo-bundle.ts'
 import { logsFrom } from '../../../../datadir/data-files.ts'
 import { statOf } from '../../../../datadir/resolve/stores.ts'
+import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import { isLog } from '../../../../datadir/startup/unread-logs.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import { planPatch } from '../../../log/repair/patch.ts'
@@ -18,7 +20,7 @@ import {
   truncateProposals,
 } from './proposals.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
-import { isRepairable, readOptions, trimProposals } from './repairable.ts'
+import { isRepairable, trimProposals } from './repairable.ts'
 import { buildCommand } from './without-snapshot.ts'
 
 /**
@@ -30,7 +32,7 @@ export async function framingRepairs(
   files: readonly string[],
   others: readonly string[] = [],
 ): Promise<readonly Proposal[]> {
-  if (files.length === 0 || !(await isRepairable(files, readOptions(context.options)))) return []
+  if (files.length === 0 || !(await isRepairable(files, readOptionsOf(context.options)))) return []
   const logs = [...new Set([...others, ...files])]
   const why = 'checksums verify every record: only the framing around the records is repaired'
   return [repairProposal(context, 'log.mend', { kind: 'fix-framing', logs }, NOTHING, why)]
@@ -45,7 +47,7 @@ export async function logsWithoutMagic(context: RemedyContext): Promise<readonly
     // A log with a valid header needs no repair. Copies and logs that are too short for a header have other remedies.
     if (sharesNameZxid || isLog(log) || isShort(log)) continue
     if (!statOf(log.file)?.isFile()) continue
-    if (await isRepairable([log.file], readOptions(context.options)).catch(() => false)) files.push(log.file)
+    if (await isRepairable([log.file], readOptionsOf(context.options)).catch(() => false)) files.push(log.file)
   }
   return files
 }
@@ -91,7 +93,7 @@ async function patchProposals(context: RemedyContext): Promise<readonly Proposal
   const logs = logsFrom(start.logs, snapshotZxid + 1n).map(({ file }) => file)
   // The planner requires an output path, but this plan is never applied.
   const output = join(serverPaths.dataDir, UNDO_DIRECTORY, '.work')
-  const request = { ...readOptions(context.options), logPaths: logs, output }
+  const request = { ...readOptionsOf(context.options), logPaths: logs, output }
   if (logs.length === 0) return []
   for (const peer of given.peers) {
     const { refused, plan, findings } = await planPatch({ ...request, peers: [peer] })

@@ -5,6 +5,7 @@ import { nearestExisting } from '../../../../config/files/devices.ts'
 import type { Obstacle } from '../../../../datadir/access/obstacles.ts'
 import { directoryArguments } from '../../../../datadir/disk-full.ts'
 import { statOf } from '../../../../datadir/resolve/stores.ts'
+import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import { allocatedBytesOf } from '../../../../io/disk-size.ts'
 import { isReadOnlyView, mountOf } from '../../../../io/mounts.ts'
 import { isKind } from '../../../../support/errors.ts'
@@ -16,7 +17,6 @@ import { readOnlyDirectory } from '../host/access-findings.ts'
 import { onlyReads } from './privileges.ts'
 import { commandProposal, type RemedyContext } from './proposals.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
-import { readOptions } from './repairable.ts'
 
 /** The space for the undo bundle of a repair that follows. */
 const REPAIR_BYTES = 64 * 1024
@@ -130,7 +130,7 @@ async function purgedFiles(
 ): Promise<readonly Stats[]> {
   const location = { directory: serverPaths.dataDir, logDir: serverPaths.logs }
   try {
-    const { plan } = await planPurge({ ...location, keep, ...readOptions(options) })
+    const { plan } = await planPurge({ ...location, keep, ...readOptionsOf(options) })
     const files = plan.steps.flatMap(({ target }) => statOf(target) ?? [])
     // A file that an undo bundle links to stays on the disk.
     return files.filter(({ dev, nlink }) => dev === device && nlink === 1)

@@ -3,7 +3,7 @@
 import { statSync } from 'node:fs'
 import { logFile } from '../../../../datadir/data-files.ts'
 import type { ReadOptions } from '../../../../datadir/read/read-logs.ts'
-import type { JudgeOptions } from '../../../../datadir/startup/judge-snapshot.ts'
+import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import { isDirectorySync } from '../../../../datadir/startup/listing.ts'
 import { LOG_HEADER_BYTES } from '../../../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../../../formats/txnlog/scan.ts'
@@ -42,10 +42,6 @@ async function isFullyRecoverable(
   return true
 }
 
-export function readOptions({ settings, signal, progress }: JudgeOptions): ReadOptions {
-  return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
-}
-
 /**
  * Handles damage that the loaded snapshot covers, in a log that continues after that snapshot. Such logs are common: a
  * server names a snapshot after the last applied transaction, and has logged more by then. The log cannot be
@@ -62,7 +58,7 @@ export async function trimProposals(context: RemedyContext): Promise<readonly Pr
   const zxidBeforeDamage = replayedLog!.lastZxid ?? replayedLog!.log.nameZxid - 1n
   if (zxidBeforeDamage >= snapshotZxid) return []
 
-  const [salvagedLog] = await salvageAll([logFile(file)], readOptions(options))
+  const [salvagedLog] = await salvageAll([logFile(file)], readOptionsOf(options))
   // A different size means that the log is compressed. Servers cannot read it, and its offsets are not file offsets.
   if (salvagedLog!.survey.bytes !== statSync(file).size) return []
   // The trimmed log starts with the run of intact records that continues the snapshot, if damage precedes that run.

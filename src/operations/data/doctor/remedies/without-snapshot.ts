@@ -1,6 +1,7 @@
 /* Remedies for a server that finds no snapshot to load. */
 
 import { resolve } from 'node:path'
+import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import { isDirectorySync, snapshotFilesIn, snapshotsIn } from '../../../../datadir/startup/listing.ts'
 import { lastIntactZxid } from '../../../../datadir/startup/log-scan.ts'
 import type { ServerPaths } from '../../../../datadir/startup/server-paths.ts'
@@ -19,7 +20,7 @@ import {
   resyncProposals,
 } from './proposals.ts'
 import { NOTHING, type Proposal, seedCommand } from './remedy.ts'
-import { isRepairable, readOptions } from './repairable.ts'
+import { isRepairable } from './repairable.ts'
 
 /** Covers both unusable and missing snapshots. */
 export async function withoutSnapshot(context: RemedyContext): Promise<readonly Proposal[]> {
@@ -88,7 +89,7 @@ async function fromDamagedLogs({
   serverPaths,
   options,
 }: RemedyContext): Promise<readonly Proposal[] | undefined> {
-  const reading = readOptions(options)
+  const reading = readOptionsOf(options)
   const logs = start.logs.map(({ file }) => file).filter((file) => !isDirectorySync(file))
   const { verdict, files, gaps } = await verifyLogs({ logPaths: logs, ...reading })
   if (verdict !== 'damaged') return undefined
@@ -113,7 +114,7 @@ async function fromDamagedLogs({
 
 async function forOldRelease({ serverPaths, options }: RemedyContext): Promise<readonly Proposal[]> {
   const { line } = options.settings.release
-  const tree = await restoreTree(serverPaths, readOptions(options))
+  const tree = await restoreTree(serverPaths, readOptionsOf(options))
   if (tree === null) return []
   const why = `a newer release wrote the snapshots, and ${line} ignores them: builds a directory that ${line} can read, to replace this one`
   if (tree.isIntact) return [commandProposal('change', buildCommand(serverPaths, `--zookeeper ${line}`), NOTHING, why)]
