@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { javaHexLong } from '../support/bigint.ts'
 
 /** Splits a name like Java's String.split, which drops trailing empty parts. */
 export function nameParts(name: string): readonly string[] {
@@ -12,10 +13,7 @@ export function nameParts(name: string): readonly string[] {
  */
 export function zxidFromName(name: string, prefix: 'log' | 'snapshot'): bigint | undefined {
   const [first, hex] = name.split('.')
-  if (first !== prefix || hex === undefined || !/^[+-]?[0-9a-f]+$/i.test(hex)) return undefined
-  const digits = hex.replace(/^[+-]/, '')
-  const zxid = BigInt(`0x${digits}`) * (hex.startsWith('-') ? -1n : 1n)
-  return zxid < 1n << 63n && zxid >= -(1n << 63n) ? zxid : undefined
+  return first === prefix && hex !== undefined ? javaHexLong(hex) : undefined
 }
 
 /** Whether a name has more than two parts, not counting a regular .gz or .snappy extension. */

@@ -23,3 +23,10 @@ export function ascending<T extends bigint | string>(a: T, b: T): number {
   if (a < b) return -1
   return a > b ? 1 : 0
 }
+
+/** Like Long.parseLong(text, 16). Undefined where that throws. */
+export function javaHexLong(text: string): bigint | undefined {
+  if (!/^[+-]?[0-9a-f]+$/i.test(text)) return undefined
+  const value = BigInt(`0x${text.replace(/^[+-]/, '')}`) * (text.startsWith('-') ? -1n : 1n)
+  return value === BigInt.asIntN(64, value) ? value : undefined
+}

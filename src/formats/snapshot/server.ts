@@ -9,6 +9,7 @@
  * 3. The digest and last-zxid blocks are read according to the server's own settings. A block counts as absent only if
  *    the input ends before or inside it.
  */
+import { javaHexLong } from '../../support/bigint.ts'
 import { adler32 } from '../checksum/adler32.ts'
 import { INT_BYTES, LONG_BYTES } from '../jute/sizes.ts'
 import { DIGEST_VERSION } from '../txnlog/ops.ts'
@@ -185,7 +186,7 @@ class TrailerReader {
     const value = this.text()
     if (value === 'bad-length') return BAD_LENGTH
     if (value === 'truncated') return WITHOUT_BLOCK[this.inputEnd]
-    if (value === null || isJavaHexLong(value.toString('latin1'))) return undefined
+    if (value === null || javaHexLong(value.toString('latin1')) !== undefined) return undefined
     return refuses('an old-format digest is not a number', 'NumberFormatException')
   }
 
@@ -211,11 +212,4 @@ class TrailerReader {
     this.at += count
     return this.bytes.subarray(this.at - count, this.at)
   }
-}
-
-/** Whether Long.parseLong(text, 16) accepts the text. */
-function isJavaHexLong(text: string): boolean {
-  if (!/^[+-]?[0-9a-f]+$/i.test(text)) return false
-  const value = BigInt(`0x${text.replace(/^[+-]/, '')}`) * (text.startsWith('-') ? -1n : 1n)
-  return value === BigInt.asIntN(64, value)
 }

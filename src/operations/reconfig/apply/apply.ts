@@ -43,7 +43,6 @@ import { stopRemoved } from './stop-removed.ts'
 export interface ReconfigWork<Base extends PlanBase = PlanBase> extends GateContext, Omit<CompletedUndo, 'undo'> {
   /** The plan, apart from its steps (steps.ts). */
   readonly draft: Omit<Plan<Base>, 'id' | 'steps'>
-
   readonly committed: CommittedConfig
   /** The members that the whole change removes. */
   readonly leaving: readonly ObservedMember[]
