@@ -17,8 +17,6 @@ export interface RollingChange {
   /** Other lists that some members use, for example after an unfinished rollout. */
   readonly alsoRunning?: readonly Membership[]
   readonly leader?: number | undefined
-  /** Members that stay down throughout. They affect only `outage`. */
-  readonly down?: readonly number[]
 }
 
 export interface RolloutStep {
@@ -43,7 +41,7 @@ export type RollingVerdict =
 
 /** Checks a rolling change for safety. Addresses are not compared. Throws `usage` if there are too many voters. */
 export function judgeRollingChange(change: RollingChange): RollingVerdict {
-  const { from, to, alsoRunning = [], down = [] } = change
+  const { from, to, alsoRunning = [] } = change
   const counterexample = [from, ...alsoRunning]
     .map((list) => findSplitBrain(list, to))
     .find((splitBrain) => splitBrain !== null)
@@ -53,7 +51,7 @@ export function judgeRollingChange(change: RollingChange): RollingVerdict {
   const order = rolloutOrder(change)
   // A leader that leaves the ensemble is stopped before any restart, so the outage check begins with that stop.
   const initialStops: Step[] = order[0]?.action === 'stop' ? [{ kind: 'stop', ids: [order[0].id] }] : []
-  return { safe: true, order, outage: findCounterexample(from, [...initialStops, { kind: 'files', to }], down) }
+  return { safe: true, order, outage: findCounterexample(from, [...initialStops, { kind: 'files', to }]) }
 }
 
 /**
@@ -67,12 +65,8 @@ function suggestedLists({ from, to, alsoRunning = [] }: RollingChange): readonly
   return lists !== null && hasConflict ? [from, ...lists] : lists
 }
 
-function findCounterexample(
-  from: Membership,
-  steps: readonly Step[],
-  down: readonly number[] = [],
-): Counterexample | null {
-  return checkPlan({ from, steps, down, behind: [], empty: [], failures: 0, emptyReturns: false }).counterexample
+function findCounterexample(from: Membership, steps: readonly Step[]): Counterexample | null {
+  return checkPlan({ from, steps, down: [], behind: [], empty: [], failures: 0, emptyReturns: false }).counterexample
 }
 
 /** Finds two disjoint quorums while both lists are in use, or returns null. Throws `usage` for too many voters. */

@@ -13,7 +13,7 @@ import { withoutInheritedDescriptors } from '../support/inherited-descriptors.ts
 import { isRunning, type ProcessIdentity, procStat } from '../support/process-identity.ts'
 import { textOrEmptySync } from '../support/text-or-empty.ts'
 
-export { isRunning, type ProcessIdentity, processIdentity } from '../support/process-identity.ts'
+export { isRunning, type ProcessIdentity } from '../support/process-identity.ts'
 
 /** True if the process is stopped by SIGSTOP. */
 export function isPaused({ pid }: ProcessIdentity): boolean {

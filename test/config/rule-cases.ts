@@ -28,7 +28,6 @@ const more = (count: number) =>
 
 const directory = (facts: Partial<Facts extends { directories: ReadonlyMap<string, infer D> } ? D : never>) =>
   ({
-    exists: true,
     device: null,
     disks: [],
     freeBytes: null,

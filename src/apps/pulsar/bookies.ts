@@ -21,8 +21,6 @@ export interface Bookie extends Age {
 export interface Registrations {
   stateOf(id: string): Bookie['state']
   readonly nodes: ReadonlyMap<string, TreeNode>
-  /** False if a directory of registrations is unreadable, so that an unlisted bookie may still be running. */
-  readonly complete: boolean
 }
 
 const READ_ONLY = 'readonly'
@@ -33,10 +31,10 @@ export function registrationsIn(root: TreeNode): Registrations {
   const readOnlyNode = availableNode?.child(READ_ONLY)
   const registrationNodes = [...(availableNode?.children() ?? []), ...(readOnlyNode?.children() ?? [])]
   const nodes = new Map(registrationNodes.filter(({ name }) => name !== READ_ONLY).map((node) => [node.name, node]))
+  // If a directory of registrations is unreadable, an unlisted bookie may still be running.
   const complete = !availableNode?.unreadable && !readOnlyNode?.unreadable
   return {
     nodes,
-    complete,
     stateOf(id) {
       if (readOnlyNode?.has(id)) return 'read-only'
       if (nodes.has(id)) return 'writable'

@@ -6,7 +6,6 @@ import type { Release } from '../release.ts'
 import type { Verdict } from '../verdict/verdict.ts'
 
 export interface DirectoryFacts {
-  readonly exists: boolean
   /** Directories with the same device number are on the same file system. */
   readonly device: number | null
   /** The names of the disks under the file system; empty if they are unknown. */

@@ -48,7 +48,6 @@ export interface Replayed extends ZxidSequence, DigestResults {
   readonly refusal: Refusal | null
   /** The highest zxid reached. */
   readonly lastZxid: bigint
-  readonly applied: number
   /** Some transactions targeted a missing znode, and no digest confirms that this was only due to a fuzzy snapshot. */
   readonly hasUnexplainedFailures: boolean
 }
@@ -144,7 +143,6 @@ class ServerReplay {
       refusal: this.refusal,
       ...this.zxidCheck.result(),
       lastZxid: maxOf(this.snapshotZxid, state.lastZxid),
-      applied: state.applied,
       hasUnexplainedFailures: state.ignored.noNode > 0 && !this.digestCheck.confirmsTree(state),
       ...this.digestCheck.result(state),
     }

@@ -12,7 +12,6 @@ import { type JuteReader, juteReader } from '../jute/reader.ts'
 import { INT_BYTES } from '../jute/sizes.ts'
 
 export interface JksEntry {
-  readonly alias: string
   readonly kind: 'key' | 'trusted'
   /** DER-encoded. For a key, this is its chain, starting with the leaf certificate. */
   readonly certificates: readonly Uint8Array[]
@@ -53,13 +52,13 @@ export function readJks(bytes: Uint8Array, password: string): JksStore | undefin
 
 function readEntry(reader: JuteReader, version: number): JksEntry {
   const tag = uint32(reader)
-  const alias = readUtf(reader)
+  readUtf(reader) // alias
   reader.bytes(DATE_BYTES)
-  if (tag === TAG.trusted) return { alias, kind: 'trusted', certificates: [readCertificate(reader, version)] }
+  if (tag === TAG.trusted) return { kind: 'trusted', certificates: [readCertificate(reader, version)] }
   if (tag !== TAG.key) throw new FormatError('value', `unexpected tag ${tag}`, reader.at)
   const key = reader.bytes(uint32(reader))
   const certificates = Array.from({ length: checkedCount(reader) }, () => readCertificate(reader, version))
-  return { alias, kind: 'key', certificates, key }
+  return { kind: 'key', certificates, key }
 }
 
 function readCertificate(reader: JuteReader, version: number): Uint8Array {

@@ -23,7 +23,6 @@ import { RouteLog } from './route-log.ts'
 import { clientSettings } from './settings.ts'
 import type { ClientName, Session, SessionOptions } from './types.ts'
 
-export { MultiError } from './errors.ts'
 export type * from './types.ts'
 
 /** Splits a connect string at its first slash, and drops a trailing slash from the chroot. */

@@ -45,7 +45,6 @@ export function checkAllFiles(members: readonly Member[], release: Release, user
 
 function directoryFacts(path: string, mounts: readonly Mount[]): DirectoryFacts {
   const unknownFacts: DirectoryFacts = {
-    exists: false,
     device: null,
     freeBytes: null,
     fileSystem: null,
@@ -62,7 +61,7 @@ function directoryFacts(path: string, mounts: readonly Mount[]): DirectoryFacts 
       const { device, disks, rotational } = deviceFacts(nearestExisting(absolutePath), mounts)
       return { ...unknownFacts, device, disks, rotational }
     }
-    return { exists: true, ...deviceFacts(absolutePath, mounts), ...countFiles(join(absolutePath, 'version-2')) }
+    return { ...deviceFacts(absolutePath, mounts), ...countFiles(join(absolutePath, 'version-2')) }
   } catch {
     return unknownFacts
   }

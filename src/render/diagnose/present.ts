@@ -20,7 +20,6 @@ export interface CurrentStateText {
   readonly verdict: string
   /** One sentence for each member condition, with the serving members last. Empty if all members are serving. */
   readonly members: readonly string[]
-  readonly isHealthy: boolean
 }
 
 /** Describes the quorum and the condition of each member. Undefined if the result has no current state. */
@@ -49,7 +48,7 @@ export function currentStateText({ present, findings }: DiagnoseResult): Current
     members.length === 1
       ? `The server is ${negation}serving${stallNote}.`
       : `${quorum}; ${servingCount} of ${members.length} members are ${certainty}serving${stallNote}.`
-  return { verdict, members: isHealthy ? [] : conditionLines, isHealthy }
+  return { verdict, members: isHealthy ? [] : conditionLines }
 }
 
 /** A member with a full disk can report that it serves while every write hangs. */

@@ -1,6 +1,8 @@
 /* The part of the conformance suite about requests that some releases, or the zookeeper package, lack. */
+
 import { expect, test } from 'vitest'
-import { type ClientName, MultiError, type Session, type SessionOptions } from '../../../src/net/client/session.ts'
+import { MultiError } from '../../../src/net/client/errors.ts'
+import type { ClientName, Session, SessionOptions } from '../../../src/net/client/session.ts'
 
 type Open = <T>(work: (session: Session) => Promise<T>, more?: Partial<SessionOptions>) => Promise<T>
 

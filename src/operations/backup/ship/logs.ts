@@ -68,6 +68,7 @@ export class LogShipper {
   #logZxid = -1n
   /** The record before the next one: `none` at the start, and `unknown` after a skipped or damaged log. */
   #previousRecord: EpochStart['previous'] = 'none'
+  /** The last record that was read. */
   #lastZxid = 0n
   #isPastLimit = false
   /** The repository object that is being filled with consecutive records. */
@@ -80,11 +81,6 @@ export class LogShipper {
     this.#source = source
     this.#target = target
     this.#context = context
-  }
-
-  /** The last record that was read. */
-  get lastZxid(): bigint {
-    return this.#lastZxid
   }
 
   /** False after a truncation, resync or restore of the member, and past the limit. The position is then invalid. */

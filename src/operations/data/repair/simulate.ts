@@ -18,7 +18,6 @@ export interface SimulationResult {
   /** The file name of the loaded snapshot. */
   readonly snapshot: string | null
   readonly lastZxid: bigint | null
-  readonly nodes: number
   readonly losses: readonly Loss[]
 }
 
@@ -47,8 +46,6 @@ export async function simulate(
     file: start.refusal?.file === undefined ? null : basename(start.refusal.file),
     snapshot: start.picked?.snapshot ? basename(start.picked.snapshot.file) : null,
     lastZxid: start.lastZxid,
-    // A server counts the root twice.
-    nodes: start.tree.counts().nodes + 1,
     losses,
   }
 }

@@ -15,9 +15,6 @@ const WILDCARD_HOST = /^(0\.0\.0\.0|\[?::\]?)$/
 
 export interface MemberPort extends ElectionPort {
   readonly member: RollMember
-  /** Null if no member reports the address. */
-  readonly host: string | null
-  readonly port: number | null
 }
 
 export interface PortProbeOptions extends ReachOptions {
@@ -50,13 +47,13 @@ export function memberPorts(
     members.map(async (member): Promise<MemberPort> => {
       const address = membership?.servers.get(BigInt(member.id))?.addresses[0]
       if (address?.electionPort == null) {
-        return { member, host: null, port: null, protocol: 'unseen', served: null }
+        return { member, protocol: 'unseen', served: null }
       }
       // The member's own entry may have a wildcard address.
       const host = WILDCARD_HOST.test(address.host) ? member.address.host : address.host
       const endpoint = { host, port: address.electionPort }
       const probed = await probeElectionPort(endpoint, { ...options, expectsTls: options.acceptsTls(member.id) })
-      return { member, ...endpoint, ...probed }
+      return { member, ...probed }
     }),
   )
 }
