@@ -38,7 +38,6 @@ export interface RecordLocation {
 const KEPT_BYTES = 64 << 20
 /** The version that every reconfig logs. */
 const RECONFIG_VERSION = -1
-const NOT_COPIED = Buffer.alloc(0)
 
 /** A data version that did not increase, which means that the logs contain changes that the servers discarded. */
 export interface VersionRegression {
@@ -82,7 +81,7 @@ export class WatchedZnodes {
     return events
   }
 
-  /** For a caller that only counts the remaining events. Their values are then empty, and everything else is exact. */
+  /** For a caller that only counts the remaining events. Their values are then missing, and everything else is exact. */
   stopCopyingValues(): void {
     this.copiesValues = false
   }
@@ -110,7 +109,7 @@ export class WatchedZnodes {
   }
 
   evictedCount(): number {
-    return this.states.evictedCount
+    return this.states.values.evictedCount
   }
 
   private applyOperation({ type, body }: AppliedOp, header: TxnHeader): Change | undefined {
@@ -144,42 +143,43 @@ export class WatchedZnodes {
   private create(path: string, body: CreateBody, session: bigint): Change {
     this.hasSeenCreateOrDelete = true
     // If the znode is still known, these logs lack the record that deleted it.
-    const unrecordedEnd = this.states.drop(path) !== undefined
-    const node = this.states.startChange(path)
+    const undeleted = this.states.get(path)
+    if (undeleted !== undefined) this.states.delete(path, undeleted)
+
+    const kind = kindOf(body)
+    const node = this.states.add(path, kind === 'ephemeral' ? session : undefined)
     const data = this.setData(node, body.data, 0)
     node.acl = this.internAcl(body.acl)
     node.aversion = 0
-    node.kind = kindOf(body)
-    if (node.kind === 'ephemeral') node.owner = session
+    node.kind = kind
     if (body.kind === 'createTTL') node.ttlMs = body.ttlMs
-    const after = stateOf(node, data)
-    this.states.endChange(path, node)
-    return { path, change: 'created', node, before: null, after, unrecordedEnd }
+    const unrecordedEnd = undeleted !== undefined
+    return { path, change: 'created', node, before: null, after: stateOf(node, data), unrecordedEnd }
   }
 
   private remove(path: string, causeOf: (node: KnownZnode) => Cause): Change {
     this.hasSeenCreateOrDelete = true
-    const node = this.states.drop(path) ?? new KnownZnode()
-    return { path, change: 'deleted', node, before: stateOf(node, dataOf(node)), after: null, cause: causeOf(node) }
+    const node = this.states.get(path) ?? new KnownZnode()
+    const before = stateOf(node, this.dataOf(node))
+    this.states.delete(path, node)
+    return { path, change: 'deleted', node, before, after: null, cause: causeOf(node) }
   }
 
   private updateData(path: string, data: Uint8Array | null, version: number, zxid: bigint): Change {
-    const node = this.states.startChange(path)
+    const node = this.states.get(path) ?? this.states.add(path)
     this.noteRegression(path, zxid, node.version, version)
-    if (!isNextVersion(node.version, version)) node.forgetContents()
-    const before = dataStateOf(node, dataOf(node))
+    if (!isNextVersion(node.version, version)) this.states.forgetContents(node)
+    const before = dataStateOf(node, this.dataOf(node))
     const after = dataStateOf(node, this.setData(node, data, version))
-    this.states.endChange(path, node)
     return { path, change: 'data', node, before, after }
   }
 
   private updateAcl(path: string, acl: AclList, aversion: number): Change {
-    const node = this.states.startChange(path)
-    if (!isNextVersion(node.aversion, aversion)) node.forgetContents()
+    const node = this.states.get(path) ?? this.states.add(path)
+    if (!isNextVersion(node.aversion, aversion)) this.states.forgetContents(node)
     const before = { acl: node.acl, aversion: node.aversion }
     node.acl = acl
     node.aversion = aversion
-    this.states.endChange(path, node)
     return { path, change: 'acl', node, before, after: { acl, aversion } }
   }
 
@@ -200,9 +200,15 @@ export class WatchedZnodes {
     node.version = version
     node.dataBytes = data?.length ?? null
     if (!this.options.data) return undefined
-    const copy = data && (this.copiesValues ? Buffer.from(data) : NOT_COPIED)
-    node.value = copy === null ? null : copy.toString('latin1')
-    return copy
+    this.states.values.release(node)
+    if (data === null) return null
+    this.states.values.keep(node, data)
+    return this.copiesValues ? Buffer.from(data) : undefined
+  }
+
+  private dataOf(node: KnownZnode): Data {
+    if (!this.options.data || !this.copiesValues) return undefined
+    return node.dataBytes === null ? null : this.states.values.get(node)
   }
 }
 
@@ -244,10 +250,6 @@ function eventOf(
     before,
     after,
   }
-}
-
-function dataOf({ value }: KnownZnode): Data {
-  return typeof value === 'string' ? Buffer.from(value, 'latin1') : value
 }
 
 function stateOf({ dataBytes, version, acl, aversion }: KnownZnode, data: Data): ZnodeState {

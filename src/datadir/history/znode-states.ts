@@ -1,14 +1,10 @@
-/* Stores what the logs have shown about each live znode, with a limit on the memory for values. */
+/* Stores what the logs have shown about each live znode. */
 import type { NodeKind } from '../../formats/snapshot/node.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
-
-/** What keeping one value costs beyond its bytes. */
-const OVERHEAD_BYTES = 128
+import { KeptValues, ValueHolder } from './kept-values.ts'
 
 /** An undefined field is not known. There can be millions of these, so they are changed in place. */
-export class KnownZnode {
-  /** The bytes as a Latin-1 string, which is created several times as fast as an array, and is smaller. */
-  value: string | null | undefined
+export class KnownZnode extends ValueHolder {
   dataBytes: number | null | undefined
   version: number | undefined
   acl: AclList | undefined
@@ -18,33 +14,16 @@ export class KnownZnode {
   ttlMs: bigint | undefined
   /** The number of gaps seen when this state was recorded. */
   gapCount = 0
-  /** The znodes with a value form a ring, in the order in which they were last changed. */
-  older: KnownZnode = this
-  newer: KnownZnode = this
-
-  /** Keeps only the properties that are fixed for the lifetime of a znode. */
-  forgetContents(): void {
-    this.value = undefined
-    this.dataBytes = undefined
-    this.version = undefined
-    this.acl = undefined
-    this.aversion = undefined
-  }
 }
 
 export class ZnodeStates {
-  /** The number of values that were dropped to stay within the limit. */
-  evictedCount = 0
-  private readonly keptBytes: number
+  readonly values: KeptValues
   private readonly nodes = new Map<string, KnownZnode>()
   private readonly owned = new Map<bigint, Set<string>>()
-  /** Joins the ends of the ring: its `newer` has the oldest value, and its `older` the newest. */
-  private readonly ring = new KnownZnode()
-  private cachedBytes = 0
   private gapCount = 0
 
   constructor(keptBytes: number) {
-    this.keptBytes = keptBytes
+    this.values = new KeptValues(keptBytes)
   }
 
   /** Undefined if the session owns no known znode. */
@@ -57,60 +36,39 @@ export class ZnodeStates {
     this.gapCount++
   }
 
-  /** Starts a change, which `endChange` must end. Returns what is still known about the znode. */
-  startChange(path: string): KnownZnode {
-    const node = this.nodes.getOrInsertComputed(path, newZnode)
-    this.release(path, node)
-    return node
-  }
-
-  endChange(path: string, node: KnownZnode): void {
-    const { ring } = this
-    node.gapCount = this.gapCount
-    if (node.owner !== undefined) this.owned.getOrInsertComputed(node.owner, () => new Set()).add(path)
-    if (typeof node.value !== 'string') return
-    node.older = ring.older
-    node.newer = ring
-    ring.older.newer = node
-    ring.older = node
-    this.cachedBytes += node.dataBytes! + OVERHEAD_BYTES
-    while (this.cachedBytes > this.keptBytes) this.evict(ring.newer)
-  }
-
-  /** Removes the znode, and returns what was known about it; undefined if these logs do not show that it exists. */
-  drop(path: string): KnownZnode | undefined {
+  /** What is still known about the znode; undefined if these logs do not show that it exists. */
+  get(path: string): KnownZnode | undefined {
     const node = this.nodes.get(path)
-    if (node === undefined) return undefined
-    this.nodes.delete(path)
-    this.release(path, node)
+    if (node !== undefined && node.gapCount !== this.gapCount) this.forgetContents(node)
     return node
   }
 
-  /** Reverts `endChange`, and applies the gaps since then. */
-  private release(path: string, node: KnownZnode): void {
-    if (node.owner !== undefined) {
-      const sessionPaths = this.owned.get(node.owner)
-      sessionPaths?.delete(path)
-      if (sessionPaths?.size === 0) this.owned.delete(node.owner)
-    }
-    if (typeof node.value === 'string') this.unlink(node)
-    if (node.gapCount !== this.gapCount) node.forgetContents()
+  /** The path must not be known. */
+  add(path: string, owner?: bigint): KnownZnode {
+    const node = new KnownZnode()
+    node.gapCount = this.gapCount
+    node.owner = owner
+    this.nodes.set(path, node)
+    if (owner !== undefined) this.owned.getOrInsertComputed(owner, () => new Set()).add(path)
+    return node
   }
 
-  private evict(node: KnownZnode): void {
-    this.unlink(node)
-    node.value = undefined
-    this.evictedCount++
+  delete(path: string, node: KnownZnode): void {
+    this.nodes.delete(path)
+    this.values.release(node)
+    if (node.owner === undefined) return
+    const sessionPaths = this.owned.get(node.owner)!
+    sessionPaths.delete(path)
+    if (sessionPaths.size === 0) this.owned.delete(node.owner)
   }
 
-  private unlink(node: KnownZnode): void {
-    node.older.newer = node.newer
-    node.newer.older = node.older
-    // A znode outside the ring must not keep removed ones alive.
-    node.older = node
-    node.newer = node
-    this.cachedBytes -= node.dataBytes! + OVERHEAD_BYTES
+  /** Keeps only the properties that are fixed for the lifetime of a znode. */
+  forgetContents(node: KnownZnode): void {
+    this.values.release(node)
+    node.dataBytes = undefined
+    node.version = undefined
+    node.acl = undefined
+    node.aversion = undefined
+    node.gapCount = this.gapCount
   }
 }
-
-const newZnode = (): KnownZnode => new KnownZnode()
