@@ -97,7 +97,7 @@ export function createTree(options: TreeOptions): Tree {
 
 /** The row of a znode, or NO_ROW if it does not exist. */
 export function rowOf(kernel: TreeKernel, path: string): number {
-  return kernel.find(new Uint8Array(Buffer.from(path === '/' ? '' : path)))
+  return kernel.find(Buffer.from(path === '/' ? '' : path))
 }
 
 /** Indexes children by parent: eight bytes per row, sorted by parent row for binary search. */

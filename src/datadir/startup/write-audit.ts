@@ -74,7 +74,7 @@ export class WriteAudit {
   gap(): void {
     for (const [path, writes] of this.absentWrites) {
       let ancestor = parentOf(path)
-      while (ancestor !== '' && this.statOf(ancestor) === undefined) ancestor = parentOf(ancestor)
+      while (ancestor !== '' && this.lacks(ancestor)) ancestor = parentOf(ancestor)
       this.forgetWrites(path, this.statOf(ancestor)?.pzxid ?? writes.at(-1)!.zxid)
     }
   }
@@ -83,6 +83,10 @@ export class WriteAudit {
   lost(completeAfter = -1n): readonly LostWrite[] {
     const absent = [...this.absentWrites.values()].flat().filter(({ zxid }) => zxid > completeAfter)
     return [...this.staleWrites, ...absent].sort((a, b) => Number(a.zxid - b.zxid))
+  }
+
+  private lacks(path: string): boolean {
+    return rowOf(this.tree.kernel, path) === NO_ROW
   }
 
   private statOf(path: string): Stat | undefined {
@@ -112,7 +116,7 @@ export class WriteAudit {
     }
     const parent = parentOf(path)
     // Any write proves that the parent existed.
-    if (this.infersZnodes && !this.absentWrites.has(parent) && this.statOf(parent) === undefined) {
+    if (this.infersZnodes && !this.absentWrites.has(parent) && this.lacks(parent)) {
       this.addAbsentWrite({ ...origin, path: parent })
     }
     if (body.kind === 'delete') {

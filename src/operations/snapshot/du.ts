@@ -6,12 +6,13 @@ import { damagedSnapshot } from '../../datadir/read/open-tree.ts'
 import { readSnapshot } from '../../datadir/read/read-snapshot.ts'
 import { openInput, type TreeOptions } from '../../input/open.ts'
 import type { Finding } from '../../support/finding.ts'
+import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import { isLatest } from '../../support/point-in-time.ts'
 import { type DiskUsageOptions, type LazyDiskUsage, lazyDiskUsage } from '../../znodes/disk-usage.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
 import { type NcduOptions, ncduFile, writeNcdu } from './browse/ncdu-file.ts'
 import { type NcduStream, ncduStream } from './browse/ncdu-stream.ts'
-import { usageStream } from './browse/usage-stream.ts'
+import { MANY_PREFIXES, usageStream } from './browse/usage-stream.ts'
 
 export interface DuSnapshotOptions extends TreeOptions, DiskUsageOptions {
   readonly ncdu?: NcduOptions | undefined
@@ -36,6 +37,8 @@ export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTre
   }
   const source = await openOfflineTree(input)
   const usage = await lazyDiskUsage(source, options)
+  const mayListMany = options.top === undefined && usage.nodes >= MANY_PREFIXES
+  if (mayListMany) limitHeapGrowth()
   if (ncdu !== undefined) await writeNcdu(source, path, ncdu)
   return { usage, zxid: source.zxid, timeMs: source.timeMs, findings: source.findings }
 }

@@ -44,7 +44,7 @@ const NO_CHILDREN: readonly Usage[] = []
 const NOTHING_OMITTED: Omitted = { children: 0, nodes: 0, dataBytes: 0 }
 /** The number of extra entries that may accumulate before the list is trimmed. */
 const TRIM_SLACK = 1000
-const MANY_PREFIXES = 10_000
+export const MANY_PREFIXES = 10_000
 
 export interface UsageStream {
   /** Returns false if the znodes are not in the order that servers write. The stream is then unusable. */
