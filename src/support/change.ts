@@ -168,7 +168,6 @@ export function outputChange(plan: Plan, findings: readonly Finding[], write: ()
   return { plan, refused: null, findings, apply }
 }
 
-/** A change that has nothing to do. */
 export function idleChange(plan: Plan, findings: readonly Finding[] = []): Change {
   return { plan, refused: null, findings, apply: async () => NOTHING_APPLIED }
 }

@@ -58,25 +58,16 @@ const NO_STAR = -1
 const STAR = -1
 const GLOBSTAR = -2
 const ANY = -3
+/** A run of stars, or one code unit that may be escaped. */
+const TOKEN = /\*+|\\?./gs
 
 /** Splits a pattern into UTF-16 code units and wildcard tokens. */
 function tokensOf(pattern: string): readonly number[] {
-  const tokens: number[] = []
-  for (let i = 0; i < pattern.length; i++) {
-    const char = pattern[i]!
-    if (char === '*') {
-      const stars = starsAt(pattern, i)
-      tokens.push(stars > 1 ? GLOBSTAR : STAR)
-      i += stars - 1
-    } else if (char === '?') {
-      tokens.push(ANY)
-    } else {
-      const isEscape = char === '\\' && i + 1 < pattern.length
-      if (isEscape) i++
-      tokens.push(pattern.charCodeAt(i))
-    }
-  }
-  return tokens
+  return Array.from(pattern.matchAll(TOKEN), ([text]) => {
+    if (text === '*') return STAR
+    if (text.startsWith('*')) return GLOBSTAR
+    return text === '?' ? ANY : text.charCodeAt(text.length - 1)
+  })
 }
 
 /** The runs of characters between the wildcards. The last comes first, because paths differ most at their ends. */
@@ -87,10 +78,4 @@ function literalsOf(tokens: readonly number[]): readonly string[] {
     else literals[0] += String.fromCharCode(token)
   }
   return literals.filter((literal) => literal !== '')
-}
-
-function starsAt(pattern: string, start: number): number {
-  let end = start
-  while (pattern[end] === '*') end++
-  return end - start
 }

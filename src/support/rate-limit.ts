@@ -1,6 +1,5 @@
 import { clock } from './clock.ts'
 
-/** Limits the rate of requests to a server. */
 export interface RateLimiter {
   /** The largest batch that keeps the load even: a tenth of a second's worth. Infinite without a limit. */
   readonly batchSize: number

@@ -11,18 +11,12 @@ const POSIX_PART = /\\.|'[^']*'?|"[^"]*"?|\s+|./gs
 const QUOTATION = /^(['"])(.*?)\1?$/s
 
 export function shellWords(line: string): ShellWords {
-  const words: string[] = []
-  let word: string | undefined
-  for (const [part] of line.matchAll(POSIX_PART)) {
-    if (/^\s/.test(part)) {
-      if (word !== undefined) words.push(word)
-      word = undefined
-    } else {
-      word = (word ?? '') + unquoted(part)
-    }
+  const typedWords = posixTypedWords(line)
+  const last = typedWords.at(-1)
+  return {
+    words: typedWords.map(({ text }) => text.replace(POSIX_PART, unquoted)),
+    open: last !== undefined && last.at + last.text.length === line.length,
   }
-  if (word !== undefined) words.push(word)
-  return { words, open: word !== undefined }
 }
 
 function unquoted(part: string): string {

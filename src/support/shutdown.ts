@@ -1,5 +1,7 @@
 /* The end of a command. zkops waits for its children, because in a container its own process 1 may not reap them. */
+
 import type { ChildProcess } from 'node:child_process'
+import { withTimeout } from './with-timeout.ts'
 
 const EXIT_WAIT_MS = 2000
 
@@ -26,14 +28,8 @@ export async function shutDown(): Promise<void> {
 }
 
 /** Closes the input of a child, and waits briefly for its exit. */
-export function closeAndWait(child: ChildProcess): Promise<void> {
+export async function closeAndWait(child: ChildProcess): Promise<void> {
   child.stdin?.end()
-  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return Promise.resolve()
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, EXIT_WAIT_MS)
-    child.once('exit', () => {
-      clearTimeout(timer)
-      resolve()
-    })
-  })
+  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return
+  await withTimeout(new Promise((resolve) => child.once('exit', resolve)), EXIT_WAIT_MS)
 }
