@@ -194,18 +194,17 @@ export abstract class ZkopsCommand extends Command {
       throw error
     })
 
-    const { 'log-level': logLevel = 'info', verbose = false, format = '' } = output.flags as OutputFlags
+    const parsedFlags = output.flags as OutputFlags & SelectingFlags & LiveFlags
+    const { 'log-level': logLevel = 'info', verbose = false, format = '' } = parsedFlags
     this.globals = { ...this.globals, verbose, logLevel }
     this.isTextOutput = !this.jsonEnabled() && ['', 'text'].includes(format)
-    this.targets.begin(output.flags as SelectingFlags, (target) =>
-      this.recordTarget(target, output.flags as OutputFlags),
-    )
-    onChosenCredentials((description) => this.noteChoice(description, output.flags as OutputFlags))
-    onReachedPath((description) => this.recordPath(description, output.flags as OutputFlags))
+    this.targets.begin(parsedFlags, (target) => this.recordTarget(target, parsedFlags))
+    onChosenCredentials((description) => this.noteChoice(description, parsedFlags))
+    onReachedPath((description) => this.recordPath(description, parsedFlags))
     onMemberCopies((copies) => this.copies.push(...copies))
-    this.targets.selectMember((output.flags as SelectingFlags).member)
+    this.targets.selectMember(parsedFlags.member)
     // The lines of a shell share the password of the shell.
-    if (!this.isInShell) await this.chooseSudoPassword(output.flags as OutputFlags & LiveFlags)
+    if (!this.isInShell) await this.chooseSudoPassword(parsedFlags)
 
     if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
     // An input in an archive is extracted to a temporary file. The output shows its path in the archive instead.

@@ -27,7 +27,6 @@ const SECTIONS_BEFORE_CRONTAB = 3
 /** A shell word, including its quoted parts. A long flag is kept together with its value. */
 const SHELL_WORD = /(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*"|(?<= --[\w-]+) (?![-|&]))+/gs
 
-/** A command's help page, below its summary. */
 export class CommandPage extends CommandHelp {
   override generate(): string {
     const sections = this.pageSections()

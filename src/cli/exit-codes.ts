@@ -1,4 +1,4 @@
-import { type ErrorKind, errorKind, ZkopsError } from '../support/errors.ts'
+import { type ErrorKind, errorKind, type ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 
 /** The exit codes of all commands. Nagios mode has its own: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. */
@@ -71,8 +71,4 @@ const BY_KIND: Readonly<Record<ErrorKind, number>> = {
   interrupted: ExitCode.Interrupted,
 }
 
-/** Any error other than a `ZkopsError` counts as a bug. */
-export function exitCodeOf(error: unknown): number {
-  if (error instanceof ZkopsError) return BY_KIND[errorKind(error.code)]
-  return ExitCode.Bug
-}
+export const exitCodeOf = ({ code }: ZkopsError): number => BY_KIND[errorKind(code)]

@@ -1,5 +1,3 @@
-/* Rewords the errors of oclif's parser. */
-
 import { suggestionFor } from '../support/did-you-mean.ts'
 import { ZkopsError } from '../support/errors.ts'
 

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../cli/base-command.ts'
 import { exitCodeOfFindings } from '../cli/exit-codes.ts'
-import { html } from '../cli/flags/common.ts'
+import { html, textFlag } from '../cli/flags/common.ts'
 import { LIVE, liveOptions, RUNNING, stateFile } from '../cli/flags/live.ts'
 import { time } from '../cli/flags/time.ts'
 import { hasTargetFlag, type LiveOptions } from '../config/inventory/target.ts'
@@ -57,10 +57,7 @@ export default class Diagnose extends ZkopsCommand {
     since: time({
       summary: 'Start of the collected logs: an age such as 2h, or a time (default: 24h).',
     }),
-    save: Flags.string({
-      summary: 'New file for the collected bundle.',
-      helpValue: '<file.tar.gz>',
-    }),
+    save: textFlag('New file for the collected bundle.', '<file.tar.gz>'),
     state: stateFile,
     ...CONNECTION,
     ensemble: RUNNING.ensemble,

@@ -9,7 +9,6 @@ import { MAX_WAIT_DAYS, MAX_WAIT_MS } from '../../support/limits.ts'
 import { parseSizeBytes } from '../../support/size.ts'
 import { parsePathGlob, parseZnodePath } from '../../support/znode-path.ts'
 
-/** The parsed values of a set of flags. */
 export type FlagValues<Set> = Readonly<Omit<InferredFlags<Set>, 'json'>>
 
 /** A zxid. Check a decimal one against the data with `checkZxids`. */
@@ -79,6 +78,15 @@ function parseWaitMs(input: string): number {
 /** Each occurrence of the flag takes one value, so that an argument can follow it. */
 export const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const
 export const COMMA_SEPARATED = { ...REPEATABLE, delimiter: ',' } as const
+
+export const accept = <const Name extends string>(...options: Name[]) => ({
+  accept: Flags.option({
+    summary: 'Risk to accept, overriding the refusal of the same name.',
+    options,
+    ...COMMA_SEPARATED,
+    helpGroup: 'CHANGE',
+  })(),
+})
 
 /** The help group of flags that filter the output. */
 export const SELECTION = { helpGroup: 'SELECTION' } as const

@@ -7,6 +7,7 @@ import {
   duration,
   fileFlag,
   INVENTORY_MEMBERS,
+  inGroup,
   juteMaxbuffer,
   REPEATABLE,
   size,
@@ -14,7 +15,6 @@ import {
 } from './common.ts'
 import { ADDRESS } from './input.ts'
 
-/** Directories on the members' hosts. */
 export const MEMBER_DIRECTORIES = {
   'data-dir': Flags.string({ summary: 'Data directory (dataDir) on the members.', default: '/var/lib/zookeeper' }),
   'log-dir': directoryFlag({ summary: 'Transaction log directory (dataLogDir) on the members.' }),
@@ -65,21 +65,13 @@ export const MEMBERS = {
   },
 }
 
-export const RECONFIG = {
+export const RECONFIG = inGroup('RECONFIG', {
   reconfig: Flags.boolean({
     summary: 'Enable reconfig for a superuser, whose password comes from --password-file, ZKOPS_PASSWORD or a prompt.',
-    helpGroup: 'RECONFIG',
   }),
-  'auth-user': Flags.string({
-    summary: 'Name of the superuser; implies --reconfig (default: super).',
-    helpValue: '<user>',
-    helpGroup: 'RECONFIG',
-  }),
-  'password-file': fileFlag({
-    summary: "File whose first line is the superuser's password; implies --reconfig.",
-    helpGroup: 'RECONFIG',
-  }),
-}
+  'auth-user': textFlag('Name of the superuser; implies --reconfig (default: super).', '<user>'),
+  'password-file': fileFlag({ summary: "File whose first line is the superuser's password; implies --reconfig." }),
+})
 
 export const MACHINE = {
   ram: size({
@@ -104,10 +96,7 @@ export const OUTPUT = {
   })(),
   explain: Flags.boolean({ summary: 'Show every value with its rule and inputs.' }),
   name: Flags.string({ summary: 'Ensemble name used in the generated files.', default: 'zookeeper' }),
-  'mail-to': Flags.string({
-    summary: 'Recipients of the alerts of cron jobs (default: root).',
-    helpValue: '<address>',
-  }),
+  'mail-to': textFlag('Recipients of the alerts of cron jobs (default: root).', '<address>'),
   set: Flags.string({
     summary: 'Setting for every member, as key=value. One that must be a system property is written to java.env.',
     multiple: true,

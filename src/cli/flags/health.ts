@@ -12,7 +12,6 @@ const maxOutput = Flags.integer({
   min: 256,
 })
 
-/** The flags of `health check`. */
 export const HEALTH = {
   ...LIVE,
   ...REPO,
@@ -53,7 +52,6 @@ export const HEALTH = {
   }),
 }
 
-/** The flags of `health canary`. */
 export const CANARY = {
   ...LIVE,
   format: formatFlag(['json', 'nagios']),

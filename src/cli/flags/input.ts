@@ -112,7 +112,6 @@ export interface InputFlags extends MemberFlags {
   readonly 'jute-maxbuffer'?: number
 }
 
-/** Converts the flags to options for `openInput`. */
 export function inputOf(flags: InputFlags, targets: Resolver) {
   const { at, config, 'log-dir': logDir, 'jute-maxbuffer': juteMaxbuffer = 0, repo, identity, timeline } = flags
   const repository = { repo, endpoint: flags['s3-endpoint'], identity, timeline }

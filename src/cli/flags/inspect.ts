@@ -14,7 +14,6 @@ export const INSPECT_INPUT_ARG = Args.string({
   description: 'data directory, zoo.cfg, snapshot file, or - for standard input (default: the running ensemble)',
 })
 
-/** Flags shared by all inspect commands. */
 export const INSPECT = {
   root: znodePath({ summary: 'Subtree to search for applications (default: /).' }),
   ...ZNODE_FLAGS,

@@ -4,7 +4,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import type { Reaches, Resolver } from '../../target/resolver.ts'
-import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
+import { accept, duration, type FlagValues } from './common.ts'
 import type { MemberFlags } from './input.ts'
 import { type CREDENTIAL_FILES, credentialFileOptions } from './live.ts'
 
@@ -33,8 +33,8 @@ type InstallFlags = FlagValues<typeof INSTALL> &
 /** Undefined without --install. */
 export async function installOptions(flags: InstallFlags, targets: Resolver, context: TaskContext, reaches?: Reaches) {
   if (!flags.install) return undefined
-  const accept = [flags.accept ?? []].flat()
-  return { live: await liveTarget(flags, targets, reaches), waitMs: flags.wait, accept, ...context }
+  const risks = [flags.accept ?? []].flat()
+  return { live: await liveTarget(flags, targets, reaches), waitMs: flags.wait, accept: risks, ...context }
 }
 
 export function liveTarget(flags: InstallFlags, targets: Resolver, reaches?: Reaches): ReturnType<Resolver['live']> {
@@ -43,11 +43,4 @@ export function liveTarget(flags: InstallFlags, targets: Resolver, reaches?: Rea
 }
 
 /** For the commands that replace the members' data. */
-export const ACCEPT_INSTALL = {
-  accept: Flags.option({
-    summary: 'Risk to accept, overriding the refusal of the same name.',
-    options: ['wrong-ensemble', 'secret-readable'] as const,
-    ...COMMA_SEPARATED,
-    helpGroup: 'CHANGE',
-  })(),
-}
+export const ACCEPT_INSTALL = accept('wrong-ensemble', 'secret-readable')

@@ -72,7 +72,6 @@ export const LIVE = {
 
 export type LiveFlags = Partial<FlagValues<typeof LIVE>>
 
-/** Converts the flags to options for the resolver. */
 export function liveOptions(flags: LiveFlags) {
   const { ensemble, connect, config, inventory } = flags
   return {

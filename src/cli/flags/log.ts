@@ -80,7 +80,6 @@ export const TXN_DATA = {
   ...RAW_CSV,
 }
 
-/** The flags of log dump. */
 export const LOG_DUMP = {
   format: formatFlag(
     ['jsonl', 'csv', 'toolkit', 'parquet'],

@@ -11,7 +11,6 @@ import { LIVE, liveOptions } from './live.ts'
 
 const { connect: _connect, sudo: _sudo, config: _config, ...TARGET } = LIVE
 
-/** Selects the member. */
 export const MEMBER_TARGET = {
   ...TARGET,
   ...ADDRESS,

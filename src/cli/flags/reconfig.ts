@@ -49,7 +49,6 @@ export const JOURNAL = Flags.string({
   helpValue: '<id>',
 })
 
-/** Converts the flags to options for reconfig operations. */
 export async function reconfigOptions(
   flags: FlagValues<typeof RECONFIG> & { readonly stop?: boolean },
   targets: Resolver,

@@ -18,7 +18,6 @@ const INPUT_DESCRIPTION =
 /** The input of commands that read a tree. Optional, because --config can specify it instead. */
 export const TREE_INPUT_ARG = Args.string({ description: INPUT_DESCRIPTION })
 
-/** The maximum depth of nested results. */
 export const MAX_NESTING_DEPTH = 100
 
 export const TREE_PATH = Args.string({ description: 'znode path (default: /)' })

@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import type { FlagValues } from './common.ts'
-import { fileFlag } from './common.ts'
+import { type FlagValues, fileFlag } from './common.ts'
 
 /** For every command that prints znode values. */
 export const SECRETS = {
@@ -24,7 +23,6 @@ export const RAW_CSV = {
   }),
 }
 
-/** Converts the flags to the renderers' options for values. */
 export function valueOptions(flags: FlagValues<ReturnType<typeof valueFlags>> & { readonly 'raw-csv'?: boolean }) {
   return {
     data: !flags['no-data'],

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { checkPath, parseZnodePath } from '../../support/znode-path.ts'
 import { ACCEPT_LOSS, requireConfirmation } from './accept-loss.ts'
-import { COMMA_SEPARATED, directoryFlag, type FlagValues, fileFlag, juteMaxbuffer } from './common.ts'
+import { accept, directoryFlag, type FlagValues, fileFlag, juteMaxbuffer } from './common.ts'
 import { MEMBER } from './input.ts'
 import { LIVE, RATE } from './live.ts'
 import { TREE_FILES } from './tree.ts'
@@ -30,15 +30,6 @@ export const IF_VERSION = Flags.integer({ summary: 'Data version that the znode 
 export const onConflict = Flags.option({
   summary: 'Policy for znodes that exist with another value or ACL.',
   options: ['refuse', 'skip', 'overwrite'] as const,
-})
-
-export const accept = <const Name extends string>(...options: Name[]) => ({
-  accept: Flags.option({
-    summary: 'Risk to accept, overriding the refusal of the same name.',
-    options,
-    ...COMMA_SEPARATED,
-    helpGroup: 'CHANGE',
-  })(),
 })
 
 /** Every change can also be refused for the servers that it has reached. */

@@ -1,7 +1,7 @@
 /* Shows a stream of updates on the full screen until the user quits. */
 
 import type { FrameSize, TopFrame } from '../../render/ensemble/top.ts'
-import { openScreen } from './screen.ts'
+import { Screen } from './screen.ts'
 
 export type ScrollExtent = Omit<TopFrame, 'lines'>
 
@@ -38,7 +38,8 @@ export async function showLive<Update>({
     if (isDone) quit()
     else draw()
   }
-  const screen = openScreen({ key: onKey, redraw: draw })
+  const screen = new Screen({ key: onKey, redraw: draw })
+  screen.open()
   try {
     draw()
     for await (const update of updates) {

@@ -14,13 +14,6 @@ import { decodeKeys, readKeys } from './keys.ts'
 import { writeAll } from './stdout.ts'
 import { DEFAULT_COLUMNS } from './terminal.ts'
 
-export interface Screen {
-  readonly size: FrameSize
-  /** Each line must fit the width. Lines beyond the height are dropped. */
-  draw(lines: readonly string[]): void
-  close(): void
-}
-
 export interface ScreenEvents {
   /** Receives a character, or the name of a special key (see keys.ts). */
   readonly key: (key: string) => void
@@ -43,22 +36,16 @@ const SEQUENCE_MS = 50
 const RESUME_MS = 50
 
 /** Whether there is a terminal that can move its cursor. */
-export function hasScreen(output: NodeJS.WriteStream, environment: NodeJS.ProcessEnv = process.env): boolean {
-  return output.isTTY === true && environment.TERM !== 'dumb' && environment.TERM !== ''
+export function hasScreen(output: NodeJS.WriteStream): boolean {
+  return output.isTTY === true && process.env.TERM !== 'dumb' && process.env.TERM !== ''
 }
 
-let currentScreen: AlternateScreen | undefined
+let currentScreen: Screen | undefined
 
 /** Gives the terminal and the keys to a prompt, and then shows the screen again, if there is one. */
 export const withoutScreen = <T>(prompt: () => Promise<T>): Promise<T> => currentScreen?.lend(prompt) ?? prompt()
 
-export function openScreen(events: ScreenEvents): Screen {
-  const screen = new AlternateScreen(events)
-  screen.open()
-  return screen
-}
-
-class AlternateScreen implements Screen {
+export class Screen {
   private readonly events: ScreenEvents
   private readonly isInputTty = process.stdin.isTTY === true
   private readonly keys = keyReader((names) => this.dispatchKeys(names))
@@ -91,6 +78,7 @@ class AlternateScreen implements Screen {
     return { columns: (process.stdout.columns || DEFAULT_COLUMNS) - 1, rows: process.stdout.rows || DEFAULT_ROWS }
   }
 
+  /** Each line must fit the width. Lines beyond the height are dropped. */
   draw(lines: readonly string[]): void {
     if (!this.isOpen) return
     const { rows } = this.size

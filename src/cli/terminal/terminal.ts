@@ -1,5 +1,4 @@
-import type { Style } from '../../render/common/style.ts'
-import { createStyle } from '../../render/common/style.ts'
+import { createStyle, type Style } from '../../render/common/style.ts'
 
 /** The capabilities of an output stream. They are detected once and passed to the renderers. */
 export interface Terminal {
@@ -36,11 +35,8 @@ export function usesUnicode(env: Environment): boolean {
   return /utf-?8/i.test(locale)
 }
 
-export function terminalOf(
-  stream: Stream,
-  { color, verbose = false }: TerminalOptions,
-  env: Environment = process.env,
-): Terminal {
+export function terminalOf(stream: Stream, { color, verbose = false }: TerminalOptions): Terminal {
+  const { env } = process
   const isTTY = stream.isTTY === true
   const width = widthOf(stream, env)
   const style = createStyle({ color: usesColor(isTTY, env, color), unicode: usesUnicode(env), verbose })

@@ -151,10 +151,8 @@ export default class ConfigGenerate extends ChangeCommand {
     const { planJobs } = await import('../../operations/config/generate/installed/plan.ts')
     const { inventory, ensemble, connect, sudo } = flags
     const selector = { inventory, ensemble, connect, sudo }
-    const [target, saved] = [
-      await this.targets.base({ ...selector, reaches: 'hosts' }),
-      await this.targets.saved(selector),
-    ]
+    const target = await this.targets.base({ ...selector, reaches: 'hosts' })
+    const saved = await this.targets.saved(selector)
     const options = {
       ...jobOptions(flags),
       hasDefaultName,

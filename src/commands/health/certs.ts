@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { example, ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { defaultDuration, duration } from '../../cli/flags/common.ts'
+import { defaultDuration, duration, fileFlag } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { hasTargetFlag } from '../../config/inventory/target.ts'
 import { type CertsResult, checkCertificates } from '../../operations/health/certs/check.ts'
@@ -34,10 +34,7 @@ export default class HealthCerts extends ZkopsCommand {
       summary: 'Assume that quorum TLS is enabled, and probe the quorum and election ports too.',
     }),
     quiet: Flags.boolean({ char: 'q', summary: 'Print nothing if the status is ok.' }),
-    'store-password-file': Flags.string({
-      summary: 'File with the password of the stores in FILES.',
-      helpValue: '<file>',
-    }),
+    'store-password-file': fileFlag({ summary: 'File with the password of the stores in FILES.' }),
     'warn-before': duration({ summary: 'Warning threshold for the time until expiry.', ...defaultDuration('30d') }),
     'critical-before': duration({ summary: 'Critical threshold for the time until expiry.', ...defaultDuration('7d') }),
   }

@@ -14,10 +14,7 @@ export default class SnapshotCat extends ZkopsCommand {
   static override description =
     'In a file or pipe, the value is written byte for byte. On a terminal, a compressed value is decompressed, JSON is indented, control characters are escaped and binary data is shown in hexadecimal. A null value prints only a note on stderr. --at selects the point in time.'
   static override examples = [
-    {
-      description: 'Count the bytes of a value in the files of this host.',
-      command: '<%= config.bin %> <%= command.id %> /app/config | wc -c',
-    },
+    example('Count the bytes of a value in the files of this host.', '/app/config | wc -c'),
     example('Read it from the files of a member, through ssh.', '/app/config -c ssh://zk1 --sudo'),
     example('Decode a value in a directory, as of a zxid.', 'version-2 /zookeeper/config --decode --at 0x188'),
   ]

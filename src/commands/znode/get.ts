@@ -47,20 +47,16 @@ export default class ZnodeGet extends ZkopsCommand {
   async run(): Promise<SubtreeValuesJson> {
     const { args, flags } = await this.parse(ZnodeGet)
     const path = args.znode
-    return withLiveTree(
-      await this.target(flags),
-      liveContext(this.signal),
-      { path, sync: flags.sync },
-      async (source) => {
-        const storedValue = await valueAt(source, path, flags.decode)
-        if (flags.recursive) return this.printSubtree(source, storedValue, flags)
-        const value = flags['show-secrets'] ? storedValue : withoutSecret(storedValue)
-        this.printValue(value, flags.decode || flags.stat)
-        if (flags.stat) this.print(statText(await znodeAt(source, path), source, this.stdoutTerminal.style))
-        if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
-        return valueJson(value, source)
-      },
-    )
+    const walk = { path, sync: flags.sync }
+    return withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
+      const storedValue = await valueAt(source, path, flags.decode)
+      if (flags.recursive) return this.printSubtree(source, storedValue, flags)
+      const value = flags['show-secrets'] ? storedValue : withoutSecret(storedValue)
+      this.printValue(value, flags.decode || flags.stat)
+      if (flags.stat) this.print(statText(await znodeAt(source, path), source, this.stdoutTerminal.style))
+      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
+      return valueJson(value, source)
+    })
   }
 
   private printValue(value: ValueAt, wantsText: boolean): void {

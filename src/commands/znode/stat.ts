@@ -23,20 +23,16 @@ export default class ZnodeStat extends ZkopsCommand {
   async run(): Promise<ZnodeStatJson> {
     const { args, flags } = await this.parse(ZnodeStat)
     const path = args.znode
-    return withLiveTree(
-      await this.target(flags),
-      liveContext(this.signal),
-      { path, sync: flags.sync },
-      async (source) => {
-        const znode = await znodeAt(source, path)
-        this.print(flags['acl-only'] ? aclText(znode, source) : statText(znode, source, this.stdoutTerminal.style))
-        if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
-        if (znode.type === 'ephemeral' && !flags['acl-only'] && !this.jsonEnabled()) {
-          const command = call('zkops', 'ensemble', 'sessions', '--path', path)
-          this.note(printable(this.advice(`To find its client, run: ${command}`)))
-        }
-        return { ...znodeJson(znode, source), ...treeStateJson(source) }
-      },
-    )
+    const walk = { path, sync: flags.sync }
+    return withLiveTree(await this.target(flags), liveContext(this.signal), walk, async (source) => {
+      const znode = await znodeAt(source, path)
+      this.print(flags['acl-only'] ? aclText(znode, source) : statText(znode, source, this.stdoutTerminal.style))
+      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
+      if (znode.type === 'ephemeral' && !flags['acl-only'] && !this.jsonEnabled()) {
+        const command = call('zkops', 'ensemble', 'sessions', '--path', path)
+        this.note(printable(this.advice(`To find its client, run: ${command}`)))
+      }
+      return { ...znodeJson(znode, source), ...treeStateJson(source) }
+    })
   }
 }
