@@ -1,4 +1,3 @@
-/* Describes a counterexample in English. */
 import { listText } from '../support/plural.ts'
 import type { Counterexample, Phase } from './check-plan.ts'
 import { type Membership, votersOf } from './quorum.ts'

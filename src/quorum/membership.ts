@@ -9,7 +9,7 @@
 import { readEnsemble, type ServerLine } from '../config/ensemble.ts'
 import { DEFAULT_PORTS } from '../config/inventory/inventory.ts'
 import { ZkopsError } from '../support/errors.ts'
-import type { Membership, Role } from './quorum.ts'
+import { type Membership, type Role, votersOf } from './quorum.ts'
 
 export interface ParsedMembership extends Membership {
   /** The server.N entries of the members that were given with an address. */
@@ -72,10 +72,11 @@ function parseId(text: string): number {
 }
 
 /** Rejects the memberships that ZooKeeper's QuorumVerifiers reject. */
-function checkMembership({ servers, groups, weights }: Membership, entries: readonly string[]): void {
+function checkMembership(membership: Membership, entries: readonly string[]): void {
+  const { groups, weights } = membership
   const usageError = (problem: string, hint?: string) =>
     new ZkopsError('usage', `${problem} in ${entries.join(',')}`, { hint })
-  const voters = [...servers].filter(([, role]) => role === 'participant').map(([id]) => id)
+  const voters = votersOf(membership)
   if (voters.length === 0) throw usageError('there is no voter')
   const groupedIds = [...groups.values()].flat()
   if (new Set(groupedIds).size < groupedIds.length) throw usageError('a server is in two groups')

@@ -129,7 +129,7 @@ function withGroups(servers: ReadonlyMap<number, Role>, from: Membership, to: Me
     const source = from.servers.get(id) === 'participant' ? from : to
     const group = [...source.groups].find(([, ids]) => ids.includes(id))?.[0]
     if (group === undefined) return ungroupedList
-    groups.set(group, [...(groups.get(group) ?? []), id])
+    groups.getOrInsert(group, []).push(id)
     const weight = source.weights.get(id)
     if (weight !== undefined) weights.set(id, weight)
   }

@@ -25,13 +25,11 @@ import {
 
 export type Step =
   | { readonly kind: 'reconfig' | 'files'; readonly to: Membership }
-  | { readonly kind: 'restart'; readonly ids: readonly number[] }
-  | { readonly kind: 'stop'; readonly ids: readonly number[] }
+  | { readonly kind: 'restart' | 'stop'; readonly ids: readonly number[] }
   | { readonly kind: 'start'; readonly ids: readonly number[]; readonly empty: boolean }
 
 export type Phase = 'before' | 'deciding' | 'reconnecting' | 'changing' | 'restarting' | 'returning' | 'after'
 
-/** An intermediate state of the ensemble during a step. */
 export interface StepState extends Omit<State, 'membership'> {
   readonly phase: Phase
   /** The memberships that must each have a quorum. */

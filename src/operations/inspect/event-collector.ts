@@ -70,9 +70,8 @@ export class EventCollector {
   }
 
   #count(tracker: Tracker, path: string): void {
-    const byPath = this.#counts.get(tracker) ?? new Map<string, number>()
+    const byPath = this.#counts.getOrInsertComputed(tracker, () => new Map())
     byPath.set(path, (byPath.get(path) ?? 0) + 1)
-    this.#counts.set(tracker, byPath)
   }
 
   /** Drops the oldest events. That copies the list, so it waits until a second reserve has accumulated. */
