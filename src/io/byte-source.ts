@@ -172,7 +172,6 @@ export async function openAt(
   return { read, close: () => handle.close() }
 }
 
-/** Presents generated chunks as an uncompressed source. */
 export function chunkSource(chunks: AsyncGenerator<Uint8Array>): ByteSource {
   return {
     compression: 'none',

@@ -2,7 +2,6 @@ import { accessSync, constants, readFileSync, realpathSync } from 'node:fs'
 import { systemErrorCode } from '../support/errors.ts'
 import { isWithin } from '../support/znode-path.ts'
 
-/** Whether the path is on a read-only mount. */
 export function isReadOnly(path: string): boolean {
   try {
     accessSync(path, constants.W_OK)

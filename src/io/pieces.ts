@@ -7,7 +7,6 @@ export type Read = (into: Uint8Array) => Promise<number>
 /** Fits in the CPU cache between read and write, which is twice as fast as 4 MiB and varies less. */
 export const CHUNK_BYTES = 256 << 10
 
-/** Adapts an iterator of chunks to `Read`. */
 export function fromChunks(pieces: AsyncIterator<Uint8Array> | Iterator<Uint8Array>): Read {
   let piece: Uint8Array = new Uint8Array()
   return async (into) => {

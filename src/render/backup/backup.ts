@@ -1,5 +1,3 @@
-/* The text output of the backup commands. */
-
 import type { Repository } from '../../backup/repository.ts'
 import type { ArchiveEvent } from '../../operations/backup/archiver.ts'
 import type { CreateResult } from '../../operations/backup/create.ts'

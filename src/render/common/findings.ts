@@ -1,5 +1,3 @@
-/* The text of findings. */
-
 import { hex64 } from '../../support/bigint.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'

@@ -1,5 +1,3 @@
-/* The numbered steps in the text of a plan. */
-
 import { basename, dirname } from 'node:path'
 import type { Plan, PlanStep } from '../../support/change.ts'
 import { runsOf } from '../../support/group.ts'

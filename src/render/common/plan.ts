@@ -1,5 +1,3 @@
-/* The text of a plan and its result. */
-
 import { hex64 } from '../../support/bigint.ts'
 import type { ChangeResult, JudgedPlan, Plan, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'

@@ -1,5 +1,3 @@
-/* The text output of `config explain`. */
-
 import { basename, dirname } from 'node:path'
 import type { EffectiveValue, ExplainedKey, ExplainResult } from '../../operations/config/explain.ts'
 import { groupDefinedBy } from '../../support/group.ts'

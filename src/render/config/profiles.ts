@@ -16,7 +16,6 @@ export function profilesText({ profiles }: ProfilesResult): string {
   return columnsText(rows, [1, 2])
 }
 
-/** Shows a profile in full. */
 export function profileText({ profiles }: ProfilesResult, style: Style): string {
   return profiles.map((profile) => detailText(profile, style)).join('')
 }

@@ -1,5 +1,3 @@
-/* The text output of `data compare`. */
-
 import type { CompareDataResult } from '../../operations/data/compare.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { hexOrDash, orDash } from '../common/amounts.ts'

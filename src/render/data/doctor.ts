@@ -1,5 +1,3 @@
-/* The text output of `data doctor`. */
-
 import type { Fact } from '../../datadir/resolve/fact.ts'
 import type { DoctorFacts, DoctorResult } from '../../operations/data/doctor/doctor.ts'
 import { hex64 } from '../../support/bigint.ts'

@@ -1,5 +1,3 @@
-/* The text output of `data ls`. */
-
 import { basename } from 'node:path'
 import type { FreeSpace } from '../../operations/data/free-space.ts'
 import type { DataLsResult, ListedFile } from '../../operations/data/ls.ts'

@@ -1,5 +1,3 @@
-/* The text of one finding of a diagnosis. */
-
 import type { DiagnosisFinding } from '../../operations/diagnose/result.ts'
 import { isClientName, isNumberedName } from '../../serverlog/member-names.ts'
 import { clockText, countText } from '../common/amounts.ts'

@@ -1,5 +1,3 @@
-/* The output formats of `log dump`. */
-
 import type { DumpBatch, DumpEnd } from '../../operations/log/dump.ts'
 import { type CsvOptions, csvField, csvRow } from '../common/csv.ts'
 import { escapeJsonControls, plainJsonLine } from '../common/json.ts'

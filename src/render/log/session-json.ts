@@ -1,5 +1,3 @@
-/* The history of one session as JSON. */
-
 import type { Ephemeral, TxnPoint } from '../../datadir/history/ephemerals.ts'
 import type { HistoryLogEnd } from '../../datadir/history/read-history.ts'
 import type { SessionEnd } from '../../datadir/history/znode-events.ts'

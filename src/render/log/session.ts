@@ -1,5 +1,3 @@
-/* The summary of one session as text. */
-
 import type { Ephemeral, TxnPoint } from '../../datadir/history/ephemerals.ts'
 import type { SessionSummary } from '../../operations/log/session-tracker.ts'
 import { hex64 } from '../../support/bigint.ts'

@@ -16,22 +16,17 @@ import { txnAt } from '../../formats/txnlog/decode.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import { logEndsLikeFile } from '../../formats/txnlog/tail.ts'
 import type { Acl, AclList, SubTxn, Text, TxnBody } from '../../formats/txnlog/types.ts'
-import type { DumpBatch, DumpEnd } from '../../operations/log/dump.ts'
+import type { DumpBatch } from '../../operations/log/dump.ts'
 import { javaDate } from '../common/java-date.ts'
 import { javaText } from '../common/java-text.ts'
 import { isRedacted, isRedactedBody, type Redaction } from '../common/redaction.ts'
+import type { DumpRenderer } from './dump.ts'
 import { lineWriter, type WriteBytes } from './fast-lines.ts'
 
 const REDACTED = '(redacted)'
 
 /** Prints batches of records, and the closing line of each log. */
-export function toolkitRenderer(
-  write: WriteBytes,
-  redaction: Redaction,
-): {
-  records(batch: DumpBatch): void
-  end(part: DumpEnd): void
-} {
+export function toolkitRenderer(write: WriteBytes, redaction: Redaction): DumpRenderer {
   let currentLog: object | undefined
   let count = 0
   const beginLog = (log: object, header: { dbId: bigint; version: number }) => {

@@ -22,7 +22,6 @@ export function explanationText(explanation: Explanation, style: Style): string 
   return `${lines.join('\n')}\n`
 }
 
-/** Lists all codes, one per line. */
 export function explanationList(explanations: readonly Explanation[]): string {
   const width = Math.max(...explanations.map(({ code }) => code.length))
   return explanations.map(({ code, summary }) => `${code.padEnd(width)}  ${summary}\n`).join('')

@@ -1,5 +1,3 @@
-/* Selects the output format of `snapshot dump`. */
-
 import type { SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
 import type { CsvOptions } from '../common/csv.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'

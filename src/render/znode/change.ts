@@ -1,4 +1,3 @@
-/* Changes to znodes, exports and recorded changes as text. */
 import type { PreparedZnodes, ZnodeChangeDetails } from '../../operations/znode/change/prepare.ts'
 import type { ChangeList } from '../../operations/znode/change/recorded.ts'
 import type { ValueDiff } from '../../operations/znode/change/value-diff.ts'
