@@ -136,3 +136,12 @@ export function parseValue<T>(report: Report, path: string, value: Value, format
 export async function readParsed<T>(context: Context, path: string, format: Format<T>): Promise<T | null | undefined> {
   return parseValue(context.report, path, await context.values.one(path), format)
 }
+
+/** Like `readParsed`. A missing or unreadable znode stays undefined or null. */
+export async function readIfPresent<T>(
+  context: Context,
+  node: TreeNode | null | undefined,
+  format: Format<T>,
+): Promise<T | null | undefined> {
+  return node && readParsed(context, node.path, format)
+}

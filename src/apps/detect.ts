@@ -12,7 +12,7 @@ import { hdfs, type Nameservice } from './hdfs.ts'
 import type { KafkaCluster } from './kafka/cluster.ts'
 import { kafka } from './kafka/module.ts'
 import { type Lock, locks } from './locks.ts'
-import { createOwnerLookup, reportNotListed } from './nesting.ts'
+import { createOwnerLookup, type OwnerLookup, reportNotListed } from './nesting.ts'
 import type { PatroniCluster } from './patroni/cluster.ts'
 import { patroni } from './patroni/module.ts'
 import { type PulsarEntry, pulsar } from './pulsar/cluster.ts'
@@ -67,9 +67,8 @@ export async function findKind<K extends Kind>(
   const applications = await MODULES[kind].find(survey, report)
   if (!isRecipe(kind)) return filterToRoot(survey, applications)
 
-  // Some products use recipes internally, and YARN can use a Curator election. Only the paths of these owners are
-  // needed, so their findings go to a report that is discarded.
-  const ownerKinds = KINDS.filter((other) => MODULES[other].ownsRecipes || (other === 'yarn' && kind === 'elections'))
+  // Only the paths of the owners are needed, so their findings go to a report that is discarded.
+  const ownerKinds = KINDS.filter((other) => canOwn(other, kind))
   const owners = await Promise.all(ownerKinds.map(async (other) => MODULES[other].find(survey, new Report())))
   const findOwner = createOwnerLookup([...findProducts(survey), ...owners.flat()])
   const sequenceGroups = kind === 'elections' ? findGroups(survey).filter((group) => group.kind === 'sequence') : []
@@ -79,6 +78,11 @@ export async function findKind<K extends Kind>(
 
 function isRecipe(kind: string): boolean {
   return kind === 'locks' || kind === 'elections' || kind === 'queues'
+}
+
+/** Some products use recipes internally, and YARN can use a Curator election. */
+function canOwn(owner: Kind, recipe: Kind): boolean {
+  return MODULES[owner].ownsRecipes || (owner === 'yarn' && recipe === 'elections')
 }
 
 /** Also treats a lock or an unrecognized wait queue as an election if the user specifies its path as the root. */
@@ -119,27 +123,16 @@ export async function findAll(survey: Survey, report: Report): Promise<Detected>
   return { inspectable, others: filterToRoot(survey, [...products, ...groups]) }
 }
 
-/** Some products use recipes internally, and YARN can use a Curator election. */
 function withoutInternalRecipes(
   detections: readonly DetectedApplication[],
   products: readonly Application[],
 ): DetectedApplication[] {
-  const recipeOwners = [...products]
-  const yarnClusters: Application[] = []
-  for (const { command, application } of detections) {
-    if (MODULES[command].ownsRecipes) recipeOwners.push(application)
-    if (command === 'yarn') yarnClusters.push(application)
+  const ownerLookups = new Map<Kind, OwnerLookup>()
+  for (const recipe of KINDS.filter(isRecipe)) {
+    const owners = detections.filter(({ command }) => canOwn(command, recipe)).map(({ application }) => application)
+    ownerLookups.set(recipe, createOwnerLookup([...products, ...owners]))
   }
-
-  const findOwningProduct = createOwnerLookup(recipeOwners)
-  const findOwningYarn = createOwnerLookup(yarnClusters)
-  const isInternalRecipe = ({ command, application: { path } }: DetectedApplication): boolean => {
-    if (!isRecipe(command)) return false
-    if (findOwningProduct(path) !== undefined) return true
-    return command === 'elections' && findOwningYarn(path) !== undefined
-  }
-
-  return detections.filter((detected) => !isInternalRecipe(detected))
+  return detections.filter(({ command, application }) => ownerLookups.get(command)?.(application.path) === undefined)
 }
 
 function filterToRoot<T extends Application>({ root }: Survey, applications: readonly T[]): readonly T[] {

@@ -1,5 +1,7 @@
 /* Mutexes, read-write locks and semaphores of Curator, kazoo and ZooKeeper's own recipes. */
+
 import { textOf } from '../formats/txnlog/filter.ts'
+import { distinctBy } from '../support/group.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
 import { parentPath } from '../support/znode-path.ts'
@@ -52,8 +54,7 @@ export const locks: Module<Lock> = {
     // A kazoo semaphore that has only waiters has no ephemeral child itself, so the root is always tried.
     const layouts = [survey.root, ...survey.withSessions].map(lockLayout).filter((layout) => layout !== undefined)
     // Both directories of a semaphore yield the same layout, so duplicates are removed by path.
-    const layoutByPath = new Map(layouts.map((layout) => [layout.path, layout]))
-    return [...layoutByPath.values()].map(createInspectableLock)
+    return distinctBy(layouts, ({ path }) => path).map(createInspectableLock)
   },
   summarize({ holders, waiters }) {
     const holdersText =

@@ -9,7 +9,7 @@ import type { Application } from './application.ts'
 import { shell } from './quoting.ts'
 import type { Report } from './report.ts'
 
-type OwnerLookup = (path: string) => Application | undefined
+export type OwnerLookup = (path: string) => Application | undefined
 
 /** Returns a function that finds the innermost application that has a given path in one of its subtrees. */
 export function createOwnerLookup(owners: readonly Application[]): OwnerLookup {

@@ -24,12 +24,8 @@ export function hasFrame(value: Value): boolean {
 
 /** Other applications use Curator's names too, so only the values identify it. Reads a few of them. */
 export async function looksLikeCurator(directory: TreeNode, { values }: Survey): Promise<boolean> {
-  const paths = [directory.path]
-  for (const { node } of itemsIn(directory)) {
-    paths.push(node.path)
-    if (paths.length > SAMPLED_ITEMS) break
-  }
-  const [parentValue, ...items] = await values.all(paths)
+  const itemPaths = itemsIn(directory).map(({ node }) => node.path)
+  const [parentValue, ...items] = await values.all([directory.path, ...itemPaths.take(SAMPLED_ITEMS)])
   return hasCreatorAddress(parentValue) || items.some(hasFrame)
 }
 

@@ -43,20 +43,13 @@ export function assignLocks(directory: TreeNode, layouts: readonly QueueLayout[]
   const [firstChild] = directory.children()
   if (firstChild === undefined || firstChild.session === null || !firstChild.name.startsWith('queue-')) return
   const lockNodes = [...directory.children()]
-  const matches: LockMatch[] = []
-  for (const layout of layouts) {
+  const matches = layouts.flatMap((layout) => {
     const lockedCount = lockNodes.filter((lock) => hasOlderItem(layout, lock)).length
-    if (lockedCount > 0) matches.push({ layout, lockedCount, similarity: pathSimilarity(layout.path, directory.path) })
-  }
+    return lockedCount === 0 ? [] : [{ layout, lockedCount, similarity: pathSimilarity(layout.path, directory.path) }]
+  })
 
   const [bestMatch] = matches.sort((a, b) => b.lockedCount - a.lockedCount || b.similarity - a.similarity)
   if (bestMatch !== undefined) bestMatch.layout.locks = directory
-}
-
-interface LockMatch {
-  readonly layout: QueueLayout
-  readonly lockedCount: number
-  readonly similarity: number
 }
 
 /** Whether the queue has an item of the lock's name that was created before the lock. */

@@ -41,17 +41,11 @@ export async function findCuratorServices({ withDocuments, values }: Survey): Pr
   }))
 }
 
-function selectProbes(
-  directory: TreeNode,
-  maxProbes: number,
-): { readonly directory: TreeNode; readonly path: string }[] {
-  const probes = []
-  for (const child of directory.children()) {
-    if (child.childCount > 0 || child.dataBytes < MIN_INSTANCE_BYTES) continue
-    probes.push({ directory, path: child.path })
-    if (probes.length === maxProbes) break
-  }
-  return probes
+function selectProbes(directory: TreeNode, maxProbes: number): { directory: TreeNode; path: string }[] {
+  const documents = directory
+    .children()
+    .filter((child) => child.childCount === 0 && child.dataBytes >= MIN_INSTANCE_BYTES)
+  return Array.from(documents.take(maxProbes), ({ path }) => ({ directory, path }))
 }
 
 /** The fields that precede the payload. Captures the name of the service. */

@@ -4,6 +4,7 @@
  * queue.
  */
 
+import { baseName } from '../../support/znode-path.ts'
 import { ageAt, type Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { bytesOf } from '../values.ts'
@@ -55,8 +56,7 @@ export async function readEntries(paths: readonly string[], context: Context): P
   const pendingAges = Promise.all(paths.map((path) => ageAt(path, context)))
   const [rawValues, agesMs] = await Promise.all([context.values.all(paths), pendingAges])
   return paths.flatMap((path, i) => {
-    const name = path.slice(path.lastIndexOf('/') + 1)
     const bytes = bytesOf(rawValues[i])
-    return bytes === null ? [] : [{ name, ageMs: agesMs[i] ?? 0, operation: longOperationIn(bytes) }]
+    return bytes === null ? [] : [{ name: baseName(path), ageMs: agesMs[i] ?? 0, operation: longOperationIn(bytes) }]
   })
 }

@@ -44,8 +44,7 @@ export function addressIn(bytes: Uint8Array | null): HostPort | null {
 }
 
 /** Returns the operation of a ReplicatedMergeTreeLogEntry if it is one that can take hours, and null otherwise. */
-export function longOperationIn(bytes: Uint8Array | null): 'merge' | 'mutate' | null {
-  if (bytes === null) return null
+export function longOperationIn(bytes: Uint8Array): 'merge' | 'mutate' | null {
   // The first line that names a type decides, so the short operations have to match too.
   const type = /^(merge|mutate|get|drop|detach|alter)$/m.exec(textOf(bytes))?.[1]
   return type === 'merge' || type === 'mutate' ? type : null

@@ -2,8 +2,7 @@
 
 import type { Count, Int } from '../../support/json-types.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import { type Age, ageOf, type Context, readParsed } from '../application.ts'
-import type { Format } from '../format.ts'
+import { type Age, ageOf, type Context, readIfPresent } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { checkCluster } from './checks.ts'
 import type { ObservedMember } from './evidence.ts'
@@ -74,22 +73,20 @@ export interface PatroniCluster {
 }
 
 export async function readCluster(root: TreeNode, context: Context): Promise<PatroniCluster> {
-  const readIfPresent = async <T>(node: TreeNode | undefined, format: Format<T>): Promise<T | null | undefined> =>
-    node === undefined ? undefined : readParsed(context, node.path, format)
   const lock = root.child('leader')
   const membersNode = root.child('members')
   const statusNode = root.child('status') ?? root.child('optime')?.child('leader')
   const memberNodes = membersNode?.sortedChildren() ?? []
   // Each value is undefined if its znode is missing, and null if it is unreadable or unparsable.
   const [leader, systemId, config, status, sync, failover, timelines, records] = await Promise.all([
-    readIfPresent(lock, LEADER),
-    readIfPresent(root.child('initialize'), INITIALIZE),
-    readIfPresent(root.child('config'), CONFIG),
-    readIfPresent(statusNode, STATUS),
-    readIfPresent(root.child('sync'), SYNC),
-    readIfPresent(root.child('failover'), FAILOVER),
-    readIfPresent(root.child('history'), HISTORY),
-    Promise.all(memberNodes.map((node) => readIfPresent(node, MEMBER))),
+    readIfPresent(context, lock, LEADER),
+    readIfPresent(context, root.child('initialize'), INITIALIZE),
+    readIfPresent(context, root.child('config'), CONFIG),
+    readIfPresent(context, statusNode, STATUS),
+    readIfPresent(context, root.child('sync'), SYNC),
+    readIfPresent(context, root.child('failover'), FAILOVER),
+    readIfPresent(context, root.child('history'), HISTORY),
+    Promise.all(memberNodes.map((node) => readIfPresent(context, node, MEMBER))),
   ])
 
   const settings = config === undefined ? DEFAULT_SETTINGS : config

@@ -7,7 +7,7 @@
  */
 
 import type { Count } from '../../support/json-types.ts'
-import { type Age, ageOf, type Context, readParsed } from '../application.ts'
+import { type Age, ageOf, type Context, readIfPresent } from '../application.ts'
 import { jsonFormat, stringOrNull } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 import { type Bundle, findBundleNodes, listAndCheckBundles } from './bundles.ts'
@@ -46,7 +46,7 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
   const leaderNode = extension?.child('leader') ?? loadBalanceNode?.child('leader')
   const [registrations, electedId, ownerships] = await Promise.all([
     readRegistrations(brokersNode?.sortedChildren() ?? [], context),
-    leaderNode === undefined ? undefined : readParsed(context, leaderNode.path, LEADER),
+    readIfPresent(context, leaderNode, LEADER),
     readRegistrations(findBundleNodes(root.child('namespace')), context),
   ])
 

@@ -12,7 +12,7 @@ import { parseTextMessage, stringField } from '../../formats/payload/protobuf-te
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { plural } from '../../support/plural.ts'
-import { type Age, ageOf, type Context, parseValue, readParsed } from '../application.ts'
+import { type Age, ageOf, type Context, parseValue, readIfPresent } from '../application.ts'
 import { type Format, stringOrNull } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
@@ -80,7 +80,7 @@ export async function readRecovery(
   const election = directory?.child('auditorelection')
   const auditorNode = directory?.child('leader') ?? election?.sortedChildren().find(({ name }) => VOTE.test(name))
   const [auditor, underReplicated] = await Promise.all([
-    auditorNode === undefined ? undefined : readParsed(context, auditorNode.path, AUDITOR),
+    readIfPresent(context, auditorNode, AUDITOR),
     marks === null ? null : readMarks(marks, directory?.child('locks'), context),
   ])
   return { autoRecovery: inferAutoRecoveryState(directory, auditorNode), auditor: auditor ?? null, underReplicated }

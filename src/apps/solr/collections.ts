@@ -1,12 +1,12 @@
 /* The collections of a Solr cluster, from their own state.json or from the shared clusterstate.json of Solr 8 and older. */
 
 import { ascending } from '../../support/bigint.ts'
-import type { Context } from '../application.ts'
+import { type Context, readIfPresent } from '../application.ts'
 import type { Cluster } from './activity.ts'
 import { readCollection, type SolrCollection } from './collection.ts'
 import { checkAliases } from './collection-checks.ts'
 import { STATE } from './formats.ts'
-import { descendant, orAbsence, readDescendant } from './layout.ts'
+import { descendant, orAbsence } from './layout.ts'
 
 /** Null if the list of collections is unreadable. */
 export async function readCollections(
@@ -25,7 +25,7 @@ export async function readCollections(
   )
 
   const legacyFile = descendant(root, 'clusterstate.json')
-  const legacy = legacyFile?.dataBytes === 0 ? 'missing' : orAbsence(await readDescendant(legacyFile, STATE, context))
+  const legacy = legacyFile?.dataBytes === 0 ? 'missing' : orAbsence(await readIfPresent(context, legacyFile, STATE))
   const legacyStates = legacy === 'missing' || legacy === 'unreadable' ? new Map<string, never>() : legacy
   const names = new Set([...directories.keys(), ...legacyStates.keys()])
 
@@ -45,7 +45,7 @@ export async function readCollections(
       return readCollection(name, directory, legacy === 'unreadable' ? legacy : 'missing', cluster, context)
     }
     const format = { name: STATE.name, parse: (bytes: Uint8Array) => STATE.parse(bytes)?.get(name) ?? null }
-    const state = orAbsence(await readDescendant(stateFile, format, context))
+    const state = orAbsence(await readIfPresent(context, stateFile, format))
     // On a live server, the collection can be deleted after its znodes were listed.
     return state === 'missing' ? [] : readCollection(name, directory, state, cluster, context)
   })

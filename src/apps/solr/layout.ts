@@ -1,8 +1,7 @@
 /* Helpers shared by the Solr checks: access to znodes that may be unreadable, live nodes and election candidates. */
 
 import { ascending } from '../../support/bigint.ts'
-import { ageOf, type Context, readParsed } from '../application.ts'
-import type { Format } from '../format.ts'
+import { ageOf, type Context } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { parseElectionName } from './formats.ts'
 
@@ -17,19 +16,9 @@ export function descendant(start: TreeNode, ...names: readonly string[]): TreeNo
   return node.unreadable ? null : node
 }
 
-/** Parses the value of a result of `descendant`. A missing or unreadable znode stays undefined or null. */
-export function readDescendant<T>(
-  node: TreeNode | null | undefined,
-  format: Format<T>,
-  context: Context,
-): Promise<T | null | undefined> | null | undefined {
-  if (node === undefined || node === null) return node
-  return readParsed(context, node.path, format)
-}
-
 export type Absence = 'missing' | 'unreadable'
 
-/** Names the reason why `descendant` or `readDescendant` has no result. */
+/** Names the reason why `descendant` or `readIfPresent` has no result. */
 export const orAbsence = <T>(result: T | null | undefined): T | Absence =>
   result === undefined ? 'missing' : (result ?? 'unreadable')
 

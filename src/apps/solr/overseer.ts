@@ -1,13 +1,13 @@
 /* The overseer of a Solr cluster, its election and its queues. */
 
 import { plural } from '../../support/plural.ts'
-import { type Age, ageOf, type Context } from '../application.ts'
+import { type Age, ageOf, type Context, readIfPresent } from '../application.ts'
 import { jsonObject } from '../format.ts'
 import type { TreeNode } from '../node.ts'
 import { bytesOf, type Value } from '../values.ts'
 import { blockedText, reportBlocker, unblockRemedy } from './blocker.ts'
 import { OVERSEER, type Request } from './formats.ts'
-import { blockerOf, type Candidate, candidatesOf, descendant, type LiveNodes, readDescendant } from './layout.ts'
+import { blockerOf, type Candidate, candidatesOf, descendant, type LiveNodes } from './layout.ts'
 import { checkQueues, type OverseerQueue, queueOf, REQUEST_MS, readRequests } from './overseer-queues.ts'
 
 export interface Overseer extends Age {
@@ -39,7 +39,7 @@ export async function readOverseer(
   const requests = queueOf(root, 'collection-queue-work', context)
   // The overseer's name is undefined if the leader znode is missing, and null if its value cannot be read.
   const [overseerName, queuedRequests, clusterPropsValue] = await Promise.all([
-    readDescendant(leaderZnode, OVERSEER, context),
+    readIfPresent(context, leaderZnode, OVERSEER),
     readRequests(root, requests.nodes, context),
     root.has('clusterprops.json') ? context.values.one(root.below('clusterprops.json')) : undefined,
   ])

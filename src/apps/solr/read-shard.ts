@@ -1,8 +1,8 @@
 /* Reads one shard: what state.json records, and what the ephemeral znodes show. */
 
-import { ageOf, type Context } from '../application.ts'
+import { ageOf, type Context, readIfPresent } from '../application.ts'
 import { LEADER, type LeaderRecord, type StoredShard, TERMS } from './formats.ts'
-import { blockerOf, candidatesOf, descendant, type LiveNodes, readDescendant } from './layout.ts'
+import { blockerOf, candidatesOf, descendant, type LiveNodes } from './layout.ts'
 import type { Health, Scope, SolrReplica, SolrShard } from './shard.ts'
 import { checkShard } from './shard-checks.ts'
 
@@ -16,8 +16,8 @@ export async function readShard(storedShard: StoredShard, scope: Scope, context:
   const election = findInCollection('leader_elect', name, 'election')
   // `record` is the value of the leader znode. Znodes and values are undefined if missing, and null if unreadable.
   const [record, terms] = await Promise.all([
-    readDescendant(leaderZnode, LEADER, context),
-    readDescendant(termsNode, TERMS, context),
+    readIfPresent(context, leaderZnode, LEADER),
+    readIfPresent(context, termsNode, TERMS),
   ])
   const replicas = describeReplicas(storedShard, live, terms ?? new Map())
   // If state.json marks several replicas as the leader, an active one is preferred.
