@@ -3,7 +3,9 @@
  * once. Any other waits for the rest of the eight bytes that start a plaintext connection, and continues once the
  * connection is closed (QuorumCnxManager.handleConnection, UnifiedServerSocket).
  */
+
 import { interrupted } from '../support/errors.ts'
+import { onAbort } from '../support/on-abort.ts'
 import type { Endpoint, ExchangeOptions } from './exchange.ts'
 import { RelayError, tryTransport } from './transport.ts'
 
@@ -14,32 +16,22 @@ export async function acceptsPlaintext(endpoint: Endpoint, options: ExchangeOpti
   const { timeoutMs, signal } = options
   const socket = await tryTransport(endpoint, 'stream', options)
   if (socket instanceof RelayError) return null
-  return new Promise((resolve, reject) => {
-    let connected = false
-    const timer = setTimeout(async () => {
-      const isServerWaiting = connected && !(await socket.routeFault?.())
-      end(isServerWaiting ? true : null)
-    }, timeoutMs)
-    const end = (accepts: boolean | null) => {
-      clearTimeout(timer)
-      socket.destroy()
-      signal?.removeEventListener('abort', abort)
-      resolve(accepts)
-    }
-    const abort = () => {
-      reject(interrupted())
-      end(null)
-    }
-    if (signal?.aborted) return abort()
-    signal?.addEventListener('abort', abort)
-    socket.once('connect', () => {
-      connected = true
-      timer.refresh()
-      socket.write(PROBE_BYTES)
-    })
-    // Any response would be a TLS alert.
-    socket.once('data', () => end(false))
-    socket.once('end', () => end(false))
-    socket.once('error', (error) => end(connected && !(error instanceof RelayError) ? false : null))
+  const { promise: outcome, resolve, reject } = Promise.withResolvers<boolean | null>()
+  let connected = false
+  using timer = setTimeout(async () => {
+    const isServerWaiting = connected && !(await socket.routeFault?.())
+    resolve(isServerWaiting ? true : null)
+  }, timeoutMs)
+  using _listener = onAbort(signal, () => reject(interrupted()))
+  if (signal?.aborted) reject(interrupted())
+  socket.once('connect', () => {
+    connected = true
+    timer.refresh()
+    socket.write(PROBE_BYTES)
   })
+  // Any response would be a TLS alert.
+  socket.once('data', () => resolve(false))
+  socket.once('end', () => resolve(false))
+  socket.once('error', (error) => resolve(connected && !(error instanceof RelayError) ? false : null))
+  return await outcome.finally(() => socket.destroy())
 }

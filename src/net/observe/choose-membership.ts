@@ -33,15 +33,30 @@ export function newestMembership(members: readonly ObservedMember[]): Membership
   return candidates[0]?.list ?? null
 }
 
-/** Returns the stored list if it is needed and readable, and otherwise the reported one. */
+/**
+ * Returns the stored list if it is needed and readable, and otherwise the reported one. Without reconfigEnabled, a leader
+ * serves the list of its snapshot, which may be from before a recovery. A list without its own server therefore counts
+ * only if there is no other.
+ */
 export async function completeMembership(
   reportedList: Membership | null,
   members: readonly ObservedMember[],
   reader: ConfigReader,
   options: ObserveOptions,
 ): Promise<Membership | null> {
-  const candidates = await sessionCandidates(members, reportedList, options)
-  return storedMembership(candidates, reader, reportedList)
+  let doubtfulList: Membership | null = null
+  for (const member of await sessionCandidates(members, reportedList, options)) {
+    const { id = null, membership = null } = (await reader.read(member)) ?? {}
+    if (reader.hasRejectedLogin(member)) continue
+    if (membership === null) break
+    // A session id has only the lowest byte of the server's id.
+    const listedBytes = [...membership.servers.keys()].map((listedId) => Number(listedId % BigInt(SESSION_SERVER_IDS)))
+    const listsItself = id === null || listedBytes.includes(id % SESSION_SERVER_IDS)
+    const isDynamic = Boolean(membership.version)
+    if (listsItself || isDynamic) return membership
+    doubtfulList ??= membership
+  }
+  return reportedList ?? doubtfulList
 }
 
 /** The members whose /zookeeper/config may add to the reported membership, in the order in which to read them. */
@@ -66,30 +81,6 @@ async function sessionCandidates(
   return reachableMember === undefined
     ? []
     : [reachableMember, ...servingMembers.filter((member) => member !== reachableMember)]
-}
-
-/**
- * Reads /zookeeper/config from the first candidate. Without reconfigEnabled, a leader serves the list of its snapshot,
- * which may be from before a recovery. A list without its own server therefore counts only if there is no other.
- */
-async function storedMembership(
-  candidates: readonly ObservedMember[],
-  reader: ConfigReader,
-  reportedList: Membership | null,
-): Promise<Membership | null> {
-  let doubtfulList: Membership | null = null
-  for (const member of candidates) {
-    const { id = null, membership = null } = (await reader.read(member)) ?? {}
-    if (reader.hasRejectedLogin(member)) continue
-    if (membership === null) break
-    // A session id has only the lowest byte of the server's id.
-    const listedBytes = [...membership.servers.keys()].map((listedId) => Number(listedId % BigInt(SESSION_SERVER_IDS)))
-    const listsItself = id === null || listedBytes.includes(id % SESSION_SERVER_IDS)
-    const isDynamic = Boolean(membership.version)
-    if (listsItself || isDynamic) return membership
-    doubtfulList ??= membership
-  }
-  return reportedList ?? doubtfulList
 }
 
 /** The client port has rejected a command, so it is reachable and no firewall would block a session. */

@@ -12,11 +12,11 @@ export function hasConfigZnode({ answer }: ObservedMember): boolean {
   return isInQuorum({ answer }) && !refusesClients && version !== null && !version.startsWith('3.4.')
 }
 
-export const isReadFailure = (result: ConfigZnode | SourceFailure): result is SourceFailure => 'code' in result
+const isReadFailure = (result: ConfigZnode | SourceFailure): result is SourceFailure => 'code' in result
 
-/** Reads /zookeeper/config through a session. A rejected login is a failure of this member, like any other. */
-export function readConfig(member: ObservedMember, options: ObserveOptions): Promise<ConfigZnode | SourceFailure> {
-  return readOrThrow(member, options).catch((error) => failureOf('client', error))
+/** Reads /zookeeper/config through a session. Null if that fails, even because the login is rejected. */
+export function readConfig(member: ObservedMember, options: ObserveOptions): Promise<ConfigZnode | null> {
+  return readOrThrow(member, options).catch(() => null)
 }
 
 /** Uses `login` only if the server denies anonymous access. If it rejects the SASL login, it may still allow that. */
@@ -36,19 +36,17 @@ async function readOrThrow(
 
 /** Reads from each member at most once, and remembers the failures. */
 export class ConfigReader {
-  readonly #mayOpenSessions: boolean
   readonly #options: ObserveOptions
   readonly #reads = new Map<ObservedMember, Promise<ConfigZnode | SourceFailure>>()
   readonly #rejections = new Map<ObservedMember, unknown>()
 
-  constructor({ mayOpenSessions }: { readonly mayOpenSessions: boolean }, options: ObserveOptions) {
-    this.#mayOpenSessions = mayOpenSessions
+  constructor(options: ObserveOptions) {
     this.#options = options
   }
 
   /** Null if the read is not possible or fails. */
   async read(member: ObservedMember): Promise<ConfigZnode | null> {
-    if (!this.#mayOpenSessions || !hasConfigZnode(member)) return null
+    if (this.#options.discover === false || !hasConfigZnode(member)) return null
     const result = await this.#reads.getOrInsertComputed(member, () =>
       readOrThrow(member, this.#options).catch((error) => {
         if (isLoginFailure(error)) this.#rejections.set(member, error)

@@ -2,7 +2,7 @@
 
 import { hostKind } from '../../config/topology.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { hasConfigZnode, isReadFailure, readConfig } from './config-reader.ts'
+import { hasConfigZnode, readConfig } from './config-reader.ts'
 import type { Membership } from './membership.ts'
 import { addressKey, type ObservedMember, type ObserveOptions } from './model.ts'
 import { addressesOf } from './seeds.ts'
@@ -33,7 +33,7 @@ async function serverListOf(member: ObservedMember, options: ObserveOptions): Pr
   const reportedList = member.answer?.membership ?? null
   if (reportedList !== null || !hasConfigZnode(member)) return reportedList
   const config = await readConfig(member, options)
-  return isReadFailure(config) ? null : config.membership
+  return config?.membership ?? null
 }
 
 /** The first host of each entry, except loopback and wildcard addresses. */

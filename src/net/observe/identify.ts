@@ -23,10 +23,9 @@ export interface Identified {
 
 export async function identify(
   queriedMembers: readonly ObservedMember[],
-  { discover }: { readonly discover: boolean },
   options: ObserveOptions,
 ): Promise<Identified> {
-  const reader = new ConfigReader({ mayOpenSessions: discover }, options)
+  const reader = new ConfigReader(options)
   const identified = await identifyWith(reader, queriedMembers, options)
 
   const failures = await Promise.all(queriedMembers.map((member) => reader.failureAt(member)))

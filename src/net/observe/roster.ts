@@ -5,7 +5,7 @@
  */
 
 import { findAliases, withoutWildcardAlias } from './aliases.ts'
-import { hasConfigZnode, isReadFailure, readConfig } from './config-reader.ts'
+import { hasConfigZnode, readConfig } from './config-reader.ts'
 import { queryDiscoveredMembers } from './discover.ts'
 import { type Identified, identify } from './identify.ts'
 import { observeMember } from './member.ts'
@@ -29,8 +29,7 @@ interface MembersByOrigin {
 }
 
 export async function rosterFromListed(members: readonly ObservedMember[], options: ObserveOptions): Promise<Roster> {
-  const { discover = true } = options
-  return completeRoster(await identify(members, { discover }, options), [], options)
+  return completeRoster(await identify(members, options), [], options)
 }
 
 export async function rosterFromSeeds(
@@ -101,10 +100,8 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
       const { answer, failures } = member
       const hasSessionFailed = failures.some(({ source }) => source === 'client')
       if (answer?.membership !== null || !hasConfigZnode(member) || hasSessionFailed) return member
-      const configRead = await readConfig(member, options)
-      return isReadFailure(configRead)
-        ? member
-        : { ...member, answer: { ...answer, membership: configRead.membership } }
+      const config = await readConfig(member, options)
+      return config === null ? member : { ...member, answer: { ...answer, membership: config.membership } }
     }),
   )
 }

@@ -52,13 +52,13 @@ export async function addressesOf(host: string, timeoutMs: number): Promise<read
 
 export async function identifySeeds(seeds: readonly ObservedMember[], options: ObserveOptions): Promise<Identified> {
   const { knownMembers = {} } = options
-  const seedResult = await identify(seeds, { discover: true }, options)
+  const seedResult = await identify(seeds, options)
   if (seedResult.membership !== null) return seedResult
 
   const addresses = rememberedAddresses(seeds, knownMembers)
   if (addresses.length === 0) {
     const backend = seeds.length === 1 ? await servingBackend(seeds[0]!, options) : undefined
-    return backend === undefined ? withoutDuplicates(seedResult) : identify([backend], { discover: true }, options)
+    return backend === undefined ? withoutDuplicates(seedResult) : identify([backend], options)
   }
 
   return identifyWithRemembered(seeds, seedResult, addresses, options)
@@ -80,11 +80,7 @@ async function identifyWithRemembered(
   // A server from an earlier run that does not respond may have been removed. It is retried only if it is a member.
   const answeringMembers = rememberedMembers.filter(({ answer }) => answer !== null)
   if (answeringMembers.length > 0) {
-    const result = await identify(
-      [...answeringMembers, ...rememberedSeeds, ...unresponsiveSeeds],
-      { discover: true },
-      options,
-    )
+    const result = await identify([...answeringMembers, ...rememberedSeeds, ...unresponsiveSeeds], options)
     if (result.membership !== null) return result
   }
 

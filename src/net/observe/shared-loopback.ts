@@ -5,7 +5,7 @@
 
 import { hostKind } from '../../config/topology.ts'
 import { groupDefinedBy } from '../../support/group.ts'
-import { hasConfigZnode, isReadFailure, readConfig } from './config-reader.ts'
+import { hasConfigZnode, readConfig } from './config-reader.ts'
 import { observeMember } from './member.ts'
 import type { ClientAddress } from './membership.ts'
 import { addressKey, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
@@ -56,7 +56,7 @@ async function unreportedId(
   address: MemberAddress,
   options: ObserveOptions,
 ): Promise<number | null | undefined> {
-  const config = hasConfigZnode(member) ? await readConfig(member, options) : undefined
-  if (config !== undefined && !isReadFailure(config)) return config.id
+  const config = hasConfigZnode(member) ? await readConfig(member, options) : null
+  if (config !== null) return config.id
   return options.knownMembers?.[addressKey(address)]?.id
 }

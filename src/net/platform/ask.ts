@@ -61,12 +61,11 @@ export async function askPlatform(
   if (container === undefined) return undefined
   const isKubeletSilent = KUBELET_FAILURE.test(execError ?? '')
   const key = JSON.stringify([container.command(container.name), container.options, !execError, isKubeletSilent])
-  if (!replies.has(key)) {
+  const reply = await replies.getOrInsertComputed(key, () => {
     const query = container.platform === 'kubernetes' ? queryPod : queryContainer
     const forget = (): unknown => setTimeout(() => replies.delete(key), CACHE_MS).unref()
-    replies.set(key, query(container, runWithin(limits), isKubeletSilent).catch(String).finally(forget))
-  }
-  const reply = await replies.get(key)!
+    return query(container, runWithin(limits), isKubeletSilent).catch(String).finally(forget)
+  })
   limits.signal.throwIfAborted()
   const platform = combine(reply, execError, container)
   return platform.state === 'held' ? { ...platform, remedy: heldRemedy(executor.id) } : platform

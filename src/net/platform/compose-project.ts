@@ -3,7 +3,6 @@
 import { attempt } from '../../support/errors.ts'
 import { distinctBy } from '../../support/group.ts'
 import { call } from '../../support/shell-words.ts'
-import type { MemberCommand } from '../remote/command.ts'
 import { findLiteralSecret } from '../remote/written-secret.ts'
 import { objectIn, type Run } from './ask.ts'
 import type { ProjectVolumes, ServiceVolumes } from './compose-mounts.ts'
@@ -35,7 +34,7 @@ export interface ComposeProject extends Required<Config> {
   asWritten(service: string): Promise<Pick<Service, 'image' | 'environment'> | undefined>
 }
 
-type Tool = (...args: readonly string[]) => MemberCommand
+type Tool = Container['command']
 
 export const composeLabel = ({ Config }: InspectedContainer, key: string): string | undefined =>
   Config?.Labels?.[`com.docker.compose.${key}`] || undefined

@@ -25,10 +25,8 @@ export function podText({ name, options }: Container, config: KubeConfig | undef
   let { namespace } = options
   if (entry !== undefined) namespace ??= entry.context?.namespace || 'default'
 
-  const details: string[] = []
-  if (namespace) details.push(`namespace ${namespace}`)
-  if (entry?.name) details.push(`context ${entry.name}`)
-  return `pod ${name}${detailsText(...details)}`
+  const details = detailsText(namespace && `namespace ${namespace}`, entry?.name && `context ${entry.name}`)
+  return `pod ${name}${details}`
 }
 
 /** The container of the pod that `exec` enters. */

@@ -17,14 +17,13 @@ export async function* outputStream(
   run: (options: StreamOptions) => Promise<void>,
 ): AsyncGenerator<Buffer> {
   const stop = new AbortController()
-  const abort = (): void => stop.abort(signal.reason)
   const pieces: Buffer[] = []
   let wake = (): void => {}
   let resume = (): void => {}
   let hasEnded = false
 
   signal.throwIfAborted()
-  onAbort(signal, abort)
+  using _listener = onAbort(signal, () => stop.abort(signal.reason))
   const ended = run({
     signal: stop.signal,
     timeoutMs: MAX_WAIT_MS,
@@ -57,7 +56,6 @@ export async function* outputStream(
       clearTimeout(timer)
     }
   } finally {
-    signal.removeEventListener('abort', abort)
     stop.abort()
     await settled
   }

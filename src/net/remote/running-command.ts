@@ -44,9 +44,9 @@ export class RunningCommand {
     const { signal } = this.#options
     this.#child.stdout!.on('data', (piece: Buffer) => this.#receiveOutput(piece))
     this.#child.stderr!.on('data', (piece: Buffer) => this.#options.onErrorOutput?.(piece))
-    onAbort(signal, this.#abort)
+    using _listener = onAbort(signal, () => this.#terminate(signal.reason))
     try {
-      if (signal.aborted) this.#abort()
+      if (signal.aborted) this.#terminate(signal.reason)
       this.#sendInput()
       const exitCode = await this.#exit.wait()
       await this.#awaitRemainingOutput()
@@ -100,8 +100,6 @@ export class RunningCommand {
     if (this.#failure !== undefined && this.#options.onOutput !== undefined) throw this.#failure
   }
 
-  readonly #abort = (): void => this.#terminate(this.#options.signal.reason)
-
   #terminate(reason: unknown): void {
     this.#failure ??= reason
     // A script is ended by its supervision, once it is no longer awaited.
@@ -114,7 +112,6 @@ export class RunningCommand {
     this.#inputStream?.destroy()
     this.#exit.releaseTimers()
     this.#supervision?.stop()
-    this.#options.signal.removeEventListener('abort', this.#abort)
     this.#child.stdout?.destroy()
     this.#child.stderr?.destroy()
   }

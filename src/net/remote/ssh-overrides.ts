@@ -4,8 +4,6 @@ import { existsSync } from 'node:fs'
 import type { SshCommand } from './ssh-command.ts'
 import { settingOf } from './ssh-settings.ts'
 
-type Environment = Readonly<Record<string, string | undefined>>
-
 const NEUTRAL_SETTINGS = [
   'ClearAllForwardings=yes',
   'PermitLocalCommand=no',
@@ -22,7 +20,7 @@ const DEFAULT_ASKPASS = '/usr/bin/ssh-askpass'
  * `config` is the output of `ssh -G`, which names only settings that this ssh knows. What the command's own options ask
  * for stays in force.
  */
-export function overridesOf(command: SshCommand, config: string, environment: Environment): readonly string[] {
+export function overridesOf(command: SshCommand, config: string, environment: NodeJS.ProcessEnv): readonly string[] {
   const options = command.options.map((option) => option.join(' '))
   const hasOwnForwarding = options.some((option) => FORWARDING_OPTION.test(option))
   const applies = (setting: string): boolean => {
@@ -37,7 +35,7 @@ export function overridesOf(command: SshCommand, config: string, environment: En
 }
 
 /** Whether sshpass or an askpass program can answer a prompt. */
-function canPrompt({ wrappers }: SshCommand, environment: Environment): boolean {
+function canPrompt({ wrappers }: SshCommand, environment: NodeJS.ProcessEnv): boolean {
   if (wrappers.flat().some((word) => /(^|\/)sshpass$|^SSH_ASKPASS=/.test(word))) return true
   const { SSH_ASKPASS, SSH_ASKPASS_REQUIRE, DISPLAY, WAYLAND_DISPLAY } = environment
   const usesAskpass =

@@ -3,7 +3,7 @@ import { storedLogin } from '../../ensemble/assess.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { formerVoters } from '../../ensemble/split-off.ts'
 import { epochOf } from '../../formats/zxid.ts'
-import { isReadFailure, readConfig } from '../../net/observe/config-reader.ts'
+import { readConfig } from '../../net/observe/config-reader.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import type { DetailOptions } from './details.ts'
@@ -23,5 +23,5 @@ export async function readFormerVoters(
   if (members.length !== 1 || !mayHaveSplitOff(member!)) return []
   if (avoidsSessions) return null
   const stored = await readConfig(member!, { ...(await accessOf(target)), login: () => storedLogin(target), signal })
-  return isReadFailure(stored) ? null : formerVoters(stored.membership)
+  return stored === null ? null : formerVoters(stored.membership)
 }

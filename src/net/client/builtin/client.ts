@@ -256,7 +256,7 @@ export class Client {
     const { signal } = this.#sessionEnd
     const close = (): void => abandonSession(connection, 'the session was closed')
     let timer: NodeJS.Timeout | undefined
-    onAbort(signal, close)
+    using _listener = onAbort(signal, close)
     try {
       await logIn(connection, this.#options, signal)
       timer = setTimeout(() => connection.end(connection.lost('no response')), this.granted.timeoutMs)
@@ -277,7 +277,6 @@ export class Client {
       return false
     } finally {
       clearTimeout(timer)
-      signal.removeEventListener('abort', close)
     }
   }
 

@@ -17,13 +17,33 @@ export interface Companion {
   close(): Promise<void>
 }
 
+/** The two sessions may use different servers, so each waits for the other's writes and syncs before it continues. */
 export function companionOf(options: SessionOptions, syncNative: Sync): Companion {
   const builtin = lazySession(options)
-  const order = new RequestOrder({ native: syncNative, builtin: async () => (await builtin.open()).sync('/') })
+  const sync: Record<Side, Sync> = { native: syncNative, builtin: async () => (await builtin.open()).sync('/') }
+  /** Resolves when that side has caught up with the other. */
+  const caughtUp: Record<Side, Promise<unknown>> = { native: Promise.resolve(), builtin: Promise.resolve() }
+  /** The last write, until the other side has scheduled a sync after it. */
+  let unsyncedWrite: { readonly side: Side; readonly settled: Promise<unknown> } | undefined
+
+  function run<T>(side: Side, kind: 'read' | 'write', request: () => Promise<T>): Promise<T> {
+    if (unsyncedWrite !== undefined && unsyncedWrite.side !== side) {
+      // If the sync fails, the request that follows reports why.
+      caughtUp[side] = unsyncedWrite.settled.then(sync[side]).catch(() => {})
+      unsyncedWrite = undefined
+    }
+    const result = caughtUp[side].then(request)
+    if (kind === 'write') unsyncedWrite = { side, settled: result.catch(() => {}) }
+    return result
+  }
+
   return {
-    native: (kind, request) => order.run('native', kind, request),
-    builtin: (kind, request) => order.run('builtin', kind, async () => request(await builtin.open())),
-    synced: () => order.recordNativeSync(),
+    native: (kind, request) => run('native', kind, request),
+    builtin: (kind, request) => run('builtin', kind, async () => request(await builtin.open())),
+    synced() {
+      // A sync can put the native session ahead of the other, so it counts as a completed write.
+      unsyncedWrite ??= { side: 'native', settled: Promise.resolve() }
+    },
     close: builtin.close,
   }
 }
@@ -39,38 +59,5 @@ function lazySession(options: SessionOptions): { open(): Promise<Session>; close
       return syncedSession
     },
     close: async () => opening?.then(({ close }) => close()).catch(() => {}),
-  }
-}
-
-/** The two sessions may use different servers, so each waits for the other's writes and syncs before it continues. */
-class RequestOrder {
-  readonly #sync: Record<Side, Sync>
-  /** Resolves when that side has caught up with the other. */
-  readonly #caughtUp: Record<Side, Promise<unknown>> = { native: Promise.resolve(), builtin: Promise.resolve() }
-  /** The last write, until the other side has scheduled a sync after it. */
-  #unsyncedWrite: { readonly side: Side; readonly settled: Promise<unknown> } | undefined
-
-  constructor(sync: Record<Side, Sync>) {
-    this.#sync = sync
-  }
-
-  run<T>(side: Side, kind: 'read' | 'write', request: () => Promise<T>): Promise<T> {
-    this.#scheduleCatchUp(side)
-    const result = this.#caughtUp[side].then(request)
-    if (kind === 'write') this.#unsyncedWrite = { side, settled: result.catch(() => {}) }
-    return result
-  }
-
-  /** A sync can put the native session ahead of the other, so it counts as a completed write. */
-  recordNativeSync(): void {
-    this.#unsyncedWrite ??= { side: 'native', settled: Promise.resolve() }
-  }
-
-  #scheduleCatchUp(side: Side): void {
-    const write = this.#unsyncedWrite
-    if (write === undefined || write.side === side) return
-    // If the sync fails, the request that follows reports why.
-    this.#caughtUp[side] = write.settled.then(this.#sync[side]).catch(() => {})
-    this.#unsyncedWrite = undefined
   }
 }

@@ -20,25 +20,19 @@ export async function connectNative(
   sessionLoss: Promise<ZkopsError>,
   options: SessionOptions,
 ): Promise<void> {
-  const controller = new AbortController()
-  const failure = Promise.race([sessionLoss, detectRefusal(addresses, options, controller.signal)])
-  await waitUntilConnected(client, failure, options, controller.signal).finally(() => controller.abort())
-}
-
-/** Starts connecting, and throws if `failure` or the timeout comes first. `attemptEnded` cancels the timer. */
-async function waitUntilConnected(
-  client: NativeClient,
-  failure: Promise<ZkopsError>,
-  options: SessionOptions,
-  attemptEnded: AbortSignal,
-): Promise<void> {
-  const { connect, timeoutMs, signal = attemptEnded } = options
-  const connected = new Promise<void>((resolve) => client.on('connect', () => resolve()))
-  client.init({})
-  if (client.state === 0) throw new ZkopsError('server.unresolvable', `cannot connect to ${connect}`)
-  const timeout = sleep(timeoutMs, undefined, { signal: AbortSignal.any([attemptEnded, signal]) })
-  const error = await Promise.race([connected, failure, timeout.then(() => noSession(options))])
-  if (error !== undefined) throw error
+  const attempt = new AbortController()
+  const { connect, timeoutMs, signal = attempt.signal } = options
+  try {
+    const refusal = detectRefusal(addresses, options, attempt.signal)
+    const connected = new Promise<void>((resolve) => client.on('connect', () => resolve()))
+    client.init({})
+    if (client.state === 0) throw new ZkopsError('server.unresolvable', `cannot connect to ${connect}`)
+    const timeout = sleep(timeoutMs, undefined, { signal: AbortSignal.any([attempt.signal, signal]) })
+    const error = await Promise.race([connected, sessionLoss, refusal, timeout.then(() => noSession(options))])
+    if (error !== undefined) throw error
+  } finally {
+    attempt.abort()
+  }
 }
 
 /** Resolves with an error if no address accepts connections, or TLS is required. The addon would retry indefinitely. */

@@ -1,18 +1,15 @@
+import type { ZnodeStat } from '../../../formats/wire/records.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 
 /** A stat as the addon returns it: zxids as doubles, times as dates, and the owner as hexadecimal digits. */
-export interface NativeStat {
+export interface NativeStat
+  extends Pick<ZnodeStat, 'version' | 'cversion' | 'aversion' | 'dataLength' | 'numChildren'> {
   readonly czxid: number
   readonly mzxid: number
   readonly pzxid: number
   readonly ctime: Date
   readonly mtime: Date
-  readonly version: number
-  readonly cversion: number
-  readonly aversion: number
   readonly ephemeralOwner: string
-  readonly dataLength: number
-  readonly numChildren: number
 }
 
 export type NativeAcl = readonly { readonly perms: number; readonly scheme: string; readonly auth: string }[]
