@@ -11,10 +11,10 @@ import { Properties, type PropertiesSource } from './typed-properties.ts'
 /** SERVICE/HOST, optionally followed by @REALM. */
 const SERVICE_PRINCIPAL = /^([^/@\s]+)\/([\w.:-]+)(?:@([\w.-]+))?$/
 
-/** Throws `input.malformed`. */
 /** The byte order mark of UTF-8, as Java reads it in a properties file. */
 const MARK_AS_LATIN1 = '\xef\xbb\xbf'
 
+/** Throws `input.malformed`. */
 export function parseClientConfig(bytes: Uint8Array, source: PropertiesSource): ClientConfig {
   const properties = new Properties(bytes, source)
   const keys = [...properties.entries.keys()]

@@ -1,6 +1,7 @@
 /* Validates an inventory with the code that Ajv generates at build time, and locates each error in the document. */
 
 import { validate } from '../../schemas/generated/validate-inventory.ts'
+import { ascending } from '../../support/bigint.ts'
 import { describeError, type SchemaProblem } from './schema-messages.ts'
 
 type AjvError = NonNullable<typeof validate.errors>[number]
@@ -19,7 +20,7 @@ export function schemaProblems(document: unknown): readonly SchemaProblem[] {
   const positions: KeyPositions = new Map()
   return withoutRedundant(validate.errors!)
     .map((error) => locateProblem(error, document, positions))
-    .sort(inDocumentOrder)
+    .sort((a, b) => ascending(a.order, b.order))
     .map(({ problem }) => problem)
 }
 
@@ -42,11 +43,6 @@ function locateProblem(error: AjvError, document: unknown, positions: KeyPositio
   // If `propertyName` is set, the key itself is the invalid value.
   const problem = describeError(keyword, parentSchema, propertyName ?? value, params.missingProperty ?? offendingKey)
   return { order, problem: { ...problem, path } }
-}
-
-function inDocumentOrder(a: LocatedProblem, b: LocatedProblem): number {
-  if (a.order === b.order) return 0
-  return a.order < b.order ? -1 : 1
 }
 
 /** Splits and unescapes a JSON Pointer (RFC 6901). */

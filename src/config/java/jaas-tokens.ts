@@ -85,11 +85,7 @@ function* tokenize(input: string, isStrict: boolean): Generator<Token, Token> {
 }
 
 function countNewlines(text: string, start: number, end: number): number {
-  let count = 0
-  for (let at = start; at < end; at++) {
-    if (text[at] === '\n') count++
-  }
-  return count
+  return text.slice(start, end).split('\n').length - 1
 }
 
 function findCommentEnd(text: string, start: number, line: number): number {

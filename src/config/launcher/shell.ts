@@ -61,7 +61,7 @@ export class Shell {
     this.#file = file
     this.#returned = 'no'
     this.#lines = lineNumbers(text)
-    const { commands, errors } = parseBash(text)
+    const { commands, errors } = requireLibrary<typeof Unbash>('unbash').parse(text)
     const error = errors?.[0]
     // The shell stops reading a sourced file at the first syntax error.
     for (const statement of commands) {
@@ -268,11 +268,4 @@ function branchesOf(node: SyntaxNode): readonly (SyntaxNode | undefined)[] {
     default:
       return []
   }
-}
-
-let parser: typeof Unbash | undefined
-
-function parseBash(text: string): Unbash.ParsedScript {
-  parser ??= requireLibrary<typeof Unbash>('unbash')
-  return parser.parse(text)
 }

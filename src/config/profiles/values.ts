@@ -24,12 +24,8 @@ import {
 } from './sizing.ts'
 
 const DEFAULT_TICK_MS = 3000
-/** The defaults of the limits that have to be lowered for a small heap. */
-const HEAP_BOUND_DEFAULTS = {
-  globalOutstandingLimit: 1000,
-  maxResponseCacheSize: 400,
-  maxGetChildrenResponseCacheSize: 400,
-}
+/** The limits that have to be lowered for a small heap. */
+const HEAP_BOUND_KEYS = ['globalOutstandingLimit', 'maxResponseCacheSize', 'maxGetChildrenResponseCacheSize']
 const ADMIN_PORT = 8080
 const METRICS_PORT = 7000
 const NETTY = 'org.apache.zookeeper.server.NettyServerCnxnFactory'
@@ -107,8 +103,8 @@ function* fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs)
   yield setting('admin.serverPort', String(member.adminPort ?? defaultAdminPort), adminReason(member))
   yield* treeCommandValues(inputs.release)
   if (inputs.metrics) yield* metricsValues(member)
-  for (const [key, defaultValue] of Object.entries(HEAP_BOUND_DEFAULTS)) {
-    yield* sizedSetting(key, heapBoundLimit(heap, defaultValue))
+  for (const key of HEAP_BOUND_KEYS) {
+    yield* sizedSetting(key, heapBoundLimit(heap, Number(keySpec(key)!.default)))
   }
 }
 

@@ -27,24 +27,19 @@ export function absentSecurity(member: Member, release: Release): readonly Findi
   const authenticatesClients =
     requiresClientCertificates || isEnabled('sessionRequireClientSASLAuth') || isEnabled('enforce.auth.enabled')
 
-  const gaps: { readonly key: string; readonly message: string }[] = []
+  const gaps = new Map<string, string>()
   if (hasPeers && !isEnabled('sslQuorum')) {
-    gaps.push({ key: 'sslQuorum', message: 'no quorum TLS: traffic between servers is not encrypted' })
+    gaps.set('sslQuorum', 'no quorum TLS: traffic between servers is not encrypted')
   }
   if (hasPeers && !authenticatesPeers) {
-    gaps.push({ key: 'quorum.auth.serverRequireSasl', message: 'no quorum authentication: any host can act as a peer' })
+    gaps.set('quorum.auth.serverRequireSasl', 'no quorum authentication: any host can act as a peer')
   }
-  if (!hasClientTls) {
-    gaps.push({ key: 'secureClientPort', message: 'no client TLS: data and passwords of clients are not encrypted' })
-  }
+  if (!hasClientTls) gaps.set('secureClientPort', 'no client TLS: data and passwords of clients are not encrypted')
   if (!authenticatesClients) {
-    gaps.push({
-      key: 'sessionRequireClientSASLAuth',
-      message: 'no client authentication is required: only ACLs limit access',
-    })
+    gaps.set('sessionRequireClientSASLAuth', 'no client authentication is required: only ACLs limit access')
   }
 
   const { remedy } = OTHER_FINDINGS['config.not-secured']
   const details = { file: member.file, member: memberId(member)?.toString(), remedy }
-  return gaps.map(({ key, message }) => lintFinding('config.not-secured', 'INFO', message, { ...details, key }))
+  return [...gaps].map(([key, message]) => lintFinding('config.not-secured', 'INFO', message, { ...details, key }))
 }

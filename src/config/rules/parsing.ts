@@ -65,12 +65,7 @@ export const PARSING_RULES: readonly Rule[] = [
     evidence: 'The key and its replacement.',
     remedy: 'Replace the key with the setting or JVM flag that the finding names.',
     source: 'QuorumPeerConfig.parseProperties; the classes that read the properties',
-    *check(member) {
-      for (const setting of member.settings.values()) {
-        const issue = ineffectiveKey(member, setting)
-        if (issue !== undefined) yield issue
-      }
-    },
+    check: (member) => [...member.settings.values()].flatMap((setting) => ineffectiveKey(member, setting) ?? []),
   }),
   memberRule({
     code: 'config.jute-maxbuffer-in-file',

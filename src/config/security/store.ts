@@ -1,6 +1,7 @@
 /* Decides whether a server can use a key store or trust store (X509Util, PemReader). Pure. */
 
 import type { X509Certificate } from 'node:crypto'
+import { distinctBy } from '../../support/group.ts'
 import type { OpenedStore, StoreKind } from '../files/open-store.ts'
 import { type Member, settingOf } from '../member.ts'
 import { hasBehavior } from '../patch-releases.ts'
@@ -127,9 +128,7 @@ function certificatesOf(
   if (outcome.trusted.length === 0) return null
   // Older releases index a PEM trust store by subject, so a certificate replaces an earlier one of the same subject.
   const keepsAll = outcome.kind !== 'PEM' || release === undefined || hasBehavior(release, 'trustsEqualSubjects')
-  if (keepsAll) return outcome.trusted
-  const lastBySubject = new Map(outcome.trusted.map((certificate) => [certificate.subject, certificate]))
-  return [...lastBySubject.values()]
+  return keepsAll ? outcome.trusted : distinctBy(outcome.trusted, ({ subject }) => subject)
 }
 
 const TYPE_BY_EXTENSION: Readonly<Record<string, string>> = {

@@ -3,11 +3,11 @@
  * Java's order, because that decides which of several errors a server reports.
  */
 
-import { attemptUnless } from '../../support/errors.ts'
+import { javaHexLong } from '../../support/bigint.ts'
 import { isProblem } from '../files/problem.ts'
 import { propertiesOrder } from '../java/hash-order.ts'
 import { lastEntries, type PropertiesFile } from '../java/properties.ts'
-import { configError, illegalArgument, JavaError, javaPath, parseInt64 } from '../java/values.ts'
+import { configError, illegalArgument, JavaError, javaPath } from '../java/values.ts'
 import type { Pairs } from './membership.ts'
 import type { Problem, ServerView } from './verdict.ts'
 
@@ -48,7 +48,6 @@ export function readDynamicPairs(path: string, view: ServerView): Pairs {
 
 /** Returns the hexadecimal version suffix of a dynamic file's name as the server would write it, or null. */
 export function versionOfName(path: string): string | null {
-  const text = path.slice(path.lastIndexOf('.') + 1)
-  if (!path.includes('.') || !/^[+-]?[0-9a-fA-F]+$/.test(text)) return null
-  return attemptUnless(JavaError, () => BigInt.asUintN(64, parseInt64(text, 16)).toString(16)) ?? null
+  const version = path.includes('.') ? javaHexLong(path.slice(path.lastIndexOf('.') + 1)) : undefined
+  return version === undefined ? null : BigInt.asUintN(64, version).toString(16)
 }
