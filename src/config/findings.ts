@@ -229,7 +229,6 @@ export const OTHER_FINDINGS = {
     remedy: 'Unless the network is trusted, follow: zkops help secure-an-ensemble',
     source: "Administrator's Guide: Encryption, Authentication, Authorization Options",
   },
-  // No check reports these two. They are released, so `explain` and `--ignore` accept them.
 } satisfies FindingCatalogue
 
 /** All findings about configuration files. */
