@@ -41,6 +41,12 @@ export async function journalsOf(ensemble: EnsembleName): Promise<readonly Journ
   return (await listJournals()).filter((journal) => isSameEnsemble(journal, ensemble))
 }
 
+/** The unfinished journals of an ensemble, oldest first. Unreadable ones are skipped. */
+export async function openJournals(ensemble: EnsembleName, directory?: string): Promise<readonly Journal[]> {
+  const journals = await listJournals(directory)
+  return journals.filter((journal) => isSameEnsemble(journal, ensemble) && progressOf(journal).outcome === null)
+}
+
 /** Throws `refused.other-target` if the same selection has left a change unfinished under another context. */
 export async function requireSameTarget(ensemble: EnsembleName): Promise<void> {
   if (ensemble.scopes === undefined) return
@@ -58,7 +64,7 @@ export async function unfinishedJournals(ensemble: EnsembleName): Promise<readon
   if (unreadable !== undefined) {
     throw new ZkopsError('refused.journal', unreadable.message, { file: unreadable.file, hint: unreadable.remedy })
   }
-  return (await journalsOf(ensemble)).filter((journal) => progressOf(journal).outcome === null)
+  return openJournals(ensemble)
 }
 
 /** Finds a journal by its file name, with or without the suffix. Throws `usage` if there is none. */

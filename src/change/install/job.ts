@@ -8,7 +8,7 @@
  */
 
 import type { Target } from '../../config/inventory/target.ts'
-import { ensembleName, isSameEnsemble } from '../../ensemble/identity.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import {
   type Applied,
@@ -25,8 +25,8 @@ import {
 } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
-import { listJournals, requireSameTarget } from '../ensemble/find.ts'
-import { completeJournals, filterByKind, type Journal, journalsDirectory, progressOf } from '../ensemble/journal.ts'
+import { openJournals, requireSameTarget } from '../ensemble/find.ts'
+import { completeJournals, filterByKind, type Journal, journalsDirectory } from '../ensemble/journal.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
 import type { ServerWork } from './servers.ts'
 
@@ -82,13 +82,6 @@ export function changeStepOf({ action, target, run }: Phase, n: number, progress
   }
 }
 
-async function unfinishedJournals(target: Target): Promise<readonly Journal[]> {
-  const journals = await listJournals(directory())
-  return journals.filter(
-    (journal) => isSameEnsemble(journal, ensembleName(target)) && progressOf(journal).outcome === null,
-  )
-}
-
 export interface UnfinishedJob<Data extends JobData = JobData> {
   readonly kind: string
   readonly data: Data
@@ -98,8 +91,9 @@ export interface UnfinishedJob<Data extends JobData = JobData> {
 
 /** The newest job of the ensemble, unless it is complete. Throws `refused.other-target`. */
 export async function unfinishedJob<Data extends JobData>(target: Target): Promise<UnfinishedJob<Data> | undefined> {
-  await requireSameTarget(ensembleName(target))
-  const journals = filterByKind<Journal<'install', PlanBase, Data>>('install', await unfinishedJournals(target))
+  const name = ensembleName(target)
+  await requireSameTarget(name)
+  const journals = filterByKind<Journal<'install', PlanBase, Data>>('install', await openJournals(name, directory()))
   const newestJournal = journals.at(-1)
   if (newestJournal === undefined) return undefined
   const entries = journals
@@ -131,7 +125,7 @@ export function jobChange(job: Job, refused: Refusal | null, { target, signal, p
     if (halt !== null) return haltedResult(job, halt, journal)
 
     const verified = await job.verify()
-    if (!job.staysOpen) await completeJournals(await unfinishedJournals(target), plan.kind)
+    if (!job.staysOpen) await completeJournals(await openJournals(name, directory()), plan.kind)
     return { stepsDone: plan.steps.length, verified, journal, undo }
   }
   return { plan, refused, findings, apply: () => runChange(change, (run) => around(() => runPhases(run))) }

@@ -10,13 +10,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { ensembleName, isSameEnsemble } from '../../ensemble/identity.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Applied, Check, Plan, Refusal } from '../../support/change.ts'
-import { listJournals, requireSameTarget } from '../ensemble/find.ts'
+import { openJournals, requireSameTarget } from '../ensemble/find.ts'
 import { withOptionalLock } from '../ensemble/held-lock.ts'
-import { completeJournals, type Journal, journalsDirectory, progressOf } from '../ensemble/journal.ts'
+import { completeJournals, type Journal, journalsDirectory } from '../ensemble/journal.ts'
 import { type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
 import type { Bundle } from '../files/undo-bundle.ts'
 import { takeBaseline } from '../restart/baseline.ts'
@@ -61,10 +61,7 @@ export interface MemberWork<R extends Rehearsal> extends ServiceWork {
 const directory = (): string => journalsDirectory('members')
 
 async function unfinishedJournals(target: Target, id: number): Promise<readonly Journal[]> {
-  return (await listJournals(directory())).filter(
-    (journal) =>
-      journal.data === id && isSameEnsemble(journal, ensembleName(target)) && progressOf(journal).outcome === null,
-  )
+  return (await openJournals(ensembleName(target), directory())).filter(({ data }) => data === id)
 }
 
 /**

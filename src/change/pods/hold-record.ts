@@ -4,19 +4,16 @@
  */
 
 import type { Target } from '../../config/inventory/target.ts'
-import { ensembleName, isSameEnsemble } from '../../ensemble/identity.ts'
+import { ensembleName } from '../../ensemble/identity.ts'
 import type { PodSet } from '../../net/platform/pod-set.ts'
 import { emptyPlan } from '../../support/change.ts'
-import { listJournals } from '../ensemble/find.ts'
-import { completeJournals, createJournal, type Journal, journalsDirectory, progressOf } from '../ensemble/journal.ts'
+import { openJournals } from '../ensemble/find.ts'
+import { completeJournals, createJournal, type Journal, journalsDirectory } from '../ensemble/journal.ts'
 
 const KIND = 'hold'
 
 async function openRecords({ name }: PodSet, target: Target): Promise<readonly Journal[]> {
-  return (await listJournals(journalsDirectory('holds'))).filter(
-    (journal) =>
-      journal.data === name && progressOf(journal).outcome === null && isSameEnsemble(journal, ensembleName(target)),
-  )
+  return (await openJournals(ensembleName(target), journalsDirectory('holds'))).filter(({ data }) => data === name)
 }
 
 /** Throws `stopped.output`. */
