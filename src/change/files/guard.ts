@@ -2,8 +2,7 @@ import { pendingUnitOf } from '../../datadir/installation/pending-unit.ts'
 import { localServerOf } from '../../datadir/local-server.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { runningServer } from '../../datadir/running-server.ts'
-import type { Change, Refusal } from '../../support/change.ts'
-import { refusal } from '../../support/change.ts'
+import { type Change, type Refusal, refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'
 
 /** A change that requires a stopped server. */

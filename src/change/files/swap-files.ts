@@ -70,7 +70,6 @@ export async function moveAtomically(file: string, target: string): Promise<void
   }
 }
 
-/** The hint on how to resume or undo the change. */
 function recoveryHint(bundle: Bundle): string {
   return `Run "zkops data repair ${quoted(rootOfBundle(bundle))}" to resume the change, or "${undoCommand(bundle)}" to undo it.`
 }

@@ -67,15 +67,15 @@ function accountOf(line: string): Account {
 }
 
 /** Fails the script unless the change has taken effect. */
-function confirmScript(path: string, format: string, expected: string): string {
+function confirmScript(path: string, modeDigits: string): string {
   const complaint = quoted(`${path} has kept its mode or owner`)
-  return `{ [ "$(stat -L -c ${format} -- ${quoted(path)})" = ${expected} ] || { echo ${complaint} >&2; false; }; }`
+  return `{ [ "$(stat -L -c %a -- ${quoted(path)})" = ${modeDigits} ] || { echo ${complaint} >&2; false; }; }`
 }
 
 /** Throws `stopped.command`. */
 export async function setDirectory(host: MemberHost, { path, uid, gid, mode }: PathState, name: string): Promise<void> {
   const digits = mode.toString(8)
-  const script = `${call('set_directory', path, `${uid}:${gid}`, digits)} && ${confirmScript(path, '%a', digits)}`
+  const script = `${call('set_directory', path, `${uid}:${gid}`, digits)} && ${confirmScript(path, digits)}`
   await host.change(`set the mode of ${path} of ${name}`, script)
 }
 
@@ -94,6 +94,6 @@ export async function setFile(
   if (bytes === 'denied') throw new ZkopsError('stopped.command', `cannot ${action}: permission denied`)
   const owner = uid === undefined ? '' : `${uid}:${gid}`
   const digits = mode.toString(8)
-  const script = `${call('write_file', path, owner, digits, bytes.length)} && ${confirmScript(path, '%a', digits)}`
+  const script = `${call('write_file', path, owner, digits, bytes.length)} && ${confirmScript(path, digits)}`
   await host.change(action, script, bytes)
 }

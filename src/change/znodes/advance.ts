@@ -13,7 +13,7 @@ import { plural } from '../../support/plural.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { childPath } from '../../support/znode-path.ts'
 import { OPEN } from './acl.ts'
-import { DENIED } from './conditions.ts'
+import { DELETED, DENIED } from './conditions.ts'
 import type { Connection } from './connection.ts'
 import type { Advance, CounterPlan } from './counter-plan.ts'
 import { type Conflict, type LiveZnode, pathsOf } from './model.ts'
@@ -117,7 +117,7 @@ export class CounterAdvancer {
       const { state, stat } = znodes[index]!
       if (stat !== undefined) parents.push({ path: advance.path, pairs: advance.wanted - counterOf(stat) })
       else if (state === 'denied') this.skip(advance, DENIED)
-      else if (!advance.expires) this.skip(advance, 'deleted by another client')
+      else if (!advance.expires) this.skip(advance, DELETED)
     }
     return parents
   }
@@ -168,7 +168,7 @@ export class CounterAdvancer {
       case 'server.no-children-for-ephemerals':
         return this.skip(advance, 'is now an ephemeral znode')
       case 'server.no-node':
-        if (!advance.expires) this.skip(advance, 'deleted by another client')
+        if (!advance.expires) this.skip(advance, DELETED)
         return
       default:
         throw error

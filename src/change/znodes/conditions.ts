@@ -16,6 +16,8 @@ export const NO_PARENT = 'the parent does not exist'
 export const DELETED = 'deleted by another client'
 export const DENIED = 'permission denied'
 export const RECREATED = 'deleted and created again by another client'
+export const VALUE_CHANGED = 'the value was changed by another client'
+export const ACL_CHANGED = 'the ACL was changed by another client'
 
 /** Reads the ACLs for `setacl` edits, and the values for all others. All edits must have the same operation. */
 export function readStates(connection: Connection, edits: readonly Edit[]): Promise<LiveZnode[]> {
@@ -34,8 +36,8 @@ export function conflictReason(edit: Edit, { state, stat }: LiveZnode): string |
   // `seen` is the state in the plan. Its czxid is null if the same change creates the znode.
   const { czxid, version, aversion } = edit.seen
   if (czxid !== null && hex64(stat.czxid) !== czxid) return RECREATED
-  if (edit.op !== 'setacl' && stat.version !== version) return 'the value was changed by another client'
-  if (edit.op !== 'set' && stat.aversion !== aversion) return 'the ACL was changed by another client'
+  if (edit.op !== 'setacl' && stat.version !== version) return VALUE_CHANGED
+  if (edit.op !== 'set' && stat.aversion !== aversion) return ACL_CHANGED
   if (edit.op === 'delete' && edit.savedCounter !== undefined && counterOf(stat) !== edit.savedCounter) {
     return 'a child was created by another client'
   }

@@ -8,18 +8,6 @@ import { type Acl, comparePaths, type FoundZnode } from './model.ts'
 import { loggedBatches, type ZnodeJournal } from './records.ts'
 import { dataHash, type UndoEntry } from './undo-file.ts'
 
-/** The incomplete writes of the interrupted runs of a change. */
-export interface EarlierRuns {
-  /** The number of deletes that the runs have logged. */
-  readonly deletes: number
-  /** The missing ancestors of the subtree that were created, in top-down order. */
-  readonly ancestors: readonly string[]
-  /** Whether an earlier run created the znode without its final value or ACL, and no other client has changed it. */
-  isProvisional(live: FoundZnode): boolean
-  /** Whether the znode was written with an ACL that may deny the caller `perm`, which is READ (default) or ADMIN. */
-  hasRestrictiveAcl(path: string, perm?: number): boolean
-}
-
 /** A znode that was created without its final value or ACL. */
 interface ProvisionalWrite {
   /** The hashes of all values that were written to it. */
@@ -35,16 +23,19 @@ export async function earlierRuns(
   access: Access,
   signal: AbortSignal,
 ): Promise<EarlierRuns> {
-  const writes = new LoggedWrites(access)
+  const runs = new EarlierRuns(access)
   if (journal !== undefined) {
     for await (const { entries } of loggedBatches(journal, signal)) {
-      for (const { entry } of entries) writes.add(entry, journal.data.path)
+      for (const { entry } of entries) runs.add(entry, journal.data.path)
     }
   }
-  return writes.summary()
+  return runs
 }
 
-class LoggedWrites {
+/** The incomplete writes of the interrupted runs of a change. */
+export class EarlierRuns {
+  /** The number of deletes that the runs have logged. */
+  deletes = 0
   readonly #access: Access
   readonly #provisionalWrites = new Map<string, ProvisionalWrite>()
   readonly #deniedPathsByPerm = new Map<number, Set<string>>([
@@ -52,7 +43,6 @@ class LoggedWrites {
     [PERM.admin, new Set()],
   ])
   readonly #ancestors = new Set<string>()
-  #deletes = 0
 
   constructor(access: Access) {
     this.#access = access
@@ -61,7 +51,7 @@ class LoggedWrites {
   /** `root` is the subtree of the change. A path above it is an ancestor that the change has created. */
   add(entry: UndoEntry, root: string): void {
     if (entry.op === 'delete') {
-      this.#deletes++
+      this.deletes++
     } else if (entry.op === 'set') {
       this.#recordValueWrite(entry)
     } else {
@@ -70,13 +60,14 @@ class LoggedWrites {
     }
   }
 
-  summary(): EarlierRuns {
-    return {
-      deletes: this.#deletes,
-      ancestors: [...this.#ancestors].sort(comparePaths),
-      hasRestrictiveAcl: (path, perm = PERM.read) => this.#deniedPathsByPerm.get(perm)!.has(path),
-      isProvisional: (live) => this.#isProvisional(live),
-    }
+  /** The missing ancestors of the subtree that were created, in top-down order. */
+  get ancestors(): readonly string[] {
+    return [...this.#ancestors].sort(comparePaths)
+  }
+
+  /** Whether the znode was written with an ACL that may deny the caller `perm`, which is READ or ADMIN. */
+  hasRestrictiveAcl(path: string, perm: number = PERM.read): boolean {
+    return this.#deniedPathsByPerm.get(perm)!.has(path)
   }
 
   #recordValueWrite(entry: Extract<UndoEntry, { op: 'set' }>): void {
@@ -94,7 +85,8 @@ class LoggedWrites {
     }
   }
 
-  #isProvisional({ path, stat, data, acl }: FoundZnode): boolean {
+  /** Whether an earlier run created the znode without its final value or ACL, and no other client has changed it. */
+  isProvisional({ path, stat, data, acl }: FoundZnode): boolean {
     const provisionalWrite = this.#provisionalWrites.get(path)
     // Any ACL change, or more value writes than were logged, means that the znode has left its provisional state.
     if (provisionalWrite === undefined || stat.aversion !== 0 || stat.version > provisionalWrite.sets) return false

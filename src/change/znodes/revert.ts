@@ -7,7 +7,7 @@ import { hex64 } from '../../support/bigint.ts'
 import { type Access, locksOut } from './access.ts'
 import { isMasked, sameAcl, withoutMasked } from './acl.ts'
 import { revertEdit } from './acl-edit.ts'
-import { DENIED } from './conditions.ts'
+import { ACL_CHANGED, DELETED, DENIED, VALUE_CHANGED } from './conditions.ts'
 import type { EarlierRuns } from './earlier.ts'
 import { decodeAcl, decodeData } from './json.ts'
 import { hasOurAcl, hasOurValue } from './last-writer.ts'
@@ -21,9 +21,6 @@ type Write<Op extends LoggedWrite['op']> = Extract<LoggedWrite, { op: Op }>
 const writesOfType = <Op extends LoggedWrite['op']>(writes: readonly LoggedWrite[], op: Op) =>
   writes.filter((write): write is Write<Op> => write.op === op)
 
-const VALUE_CHANGED = 'the value was changed by another client'
-const ACL_CHANGED = 'the ACL was changed by another client'
-
 export async function revert(
   planner: Planner,
   history: PathHistory,
@@ -36,7 +33,7 @@ export async function revert(
 
   const wasCreated = writes.some(({ op }) => op === 'create')
   if (live.state === 'missing') {
-    if (!wasCreated) recordConflict(planner, path, 'deleted by another client')
+    if (!wasCreated) recordConflict(planner, path, DELETED)
     return
   }
   if (!isFound(live) || (live.unreadable && wroteMoreThanAcl(writes))) {

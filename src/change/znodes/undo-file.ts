@@ -10,7 +10,8 @@
  * applied. A last line without a line feed is torn, and its batch was never sent.
  */
 
-import { type FileHandle, open, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { type FileHandle, open } from 'node:fs/promises'
 import { putOwnFile } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
@@ -56,34 +57,22 @@ export const dataHash = (data: Uint8Array | null): string | null => (data === nu
 export const undoLines = (entries: readonly UndoEntry[]): Buffer =>
   Buffer.from(entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
 
-export interface UndoWriter {
-  readonly bytes: number
-  /** Returns when the `undoLines` of a batch are on disk. Throws `stopped.journal`. */
-  begin(lines: Buffer): Promise<void>
-  /** `skipped`: the entries that were certainly not applied. `zxid` is known if one transaction applied the others. */
-  end(zxid: string | null, skipped: readonly number[]): Promise<void>
-  close(): Promise<void>
-}
-
 /** Creates the file, or continues it after its last complete line. Throws `stopped.*`, `input.*`. */
 export async function openUndoFile(file: string): Promise<UndoWriter> {
-  const exists = await stat(file).then(
-    () => true,
-    () => false,
-  )
+  const exists = existsSync(file)
   if (!exists) await putOwnFile(file, Buffer.from(`{"zkopsZnodeUndo":${UNDO_FORMAT}}\n`), 0o600)
   const completeBytes = await completeLineBytes(file)
 
   return guardWrite(file, async () => {
     const handle = await open(file, 'r+')
     await handle.truncate(completeBytes)
-    const writer = new UndoFileWriter(file, handle, completeBytes)
+    const writer = new UndoWriter(file, handle, completeBytes)
     if (exists) await writer.endInterruptedBatch()
     return writer
   })
 }
 
-class UndoFileWriter implements UndoWriter {
+export class UndoWriter {
   bytes: number
   private readonly file: string
   private readonly handle: FileHandle
@@ -94,6 +83,7 @@ class UndoFileWriter implements UndoWriter {
     this.bytes = bytes
   }
 
+  /** Returns when the `undoLines` of a batch are on disk. Throws `stopped.journal`. */
   begin(lines: Buffer): Promise<void> {
     return guardWrite(this.file, async () => {
       await this.append(lines)
@@ -101,6 +91,7 @@ class UndoFileWriter implements UndoWriter {
     })
   }
 
+  /** `skipped`: the entries that were certainly not applied. `zxid` is known if one transaction applied the others. */
   end(zxid: string | null, skipped: readonly number[]): Promise<void> {
     const outcome = JSON.stringify({ outcome: 'applied', zxid, skipped })
     return guardWrite(this.file, () => this.append(Buffer.from(`${outcome}\n`)))
