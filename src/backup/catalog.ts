@@ -203,6 +203,10 @@ export class Catalog {
     return this.history(timeline).headZxid !== undefined
   }
 
+  idsWithData(): number[] {
+    return this.timelines.map(({ id }) => id).filter((id) => this.hasData(id))
+  }
+
   /** The highest epoch that a member on the timeline has accepted or used. */
   highestEpoch(timeline: number): number {
     const { snapshots, logs } = this.content(timeline)

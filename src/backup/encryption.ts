@@ -33,7 +33,7 @@ export async function encryptor(recipients: readonly string[]): Promise<Transfor
     }
   }
   return async function* (input) {
-    yield* await encrypter.encrypt(webStream(input))
+    yield* await encrypter.encrypt(ReadableStream.from(input))
   }
 }
 
@@ -75,20 +75,6 @@ export async function decryptor(file: string, recipients: readonly string[]): Pr
     throw identityError('the identity is for another recipient')
   }
   return async function* (input) {
-    yield* await decrypter.decrypt(webStream(input))
+    yield* await decrypter.decrypt(ReadableStream.from(input))
   }
-}
-
-function webStream(input: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
-  const iterator = input[Symbol.asyncIterator]()
-  return new ReadableStream({
-    async pull(controller) {
-      const next = await iterator.next()
-      if (next.done) controller.close()
-      else controller.enqueue(next.value)
-    },
-    async cancel() {
-      await iterator.return?.()
-    },
-  })
 }

@@ -1,4 +1,4 @@
-/* Sorts and deduplicates timeline entries without per-entry allocations, because there can be a million. */
+/* Sorts, searches and deduplicates timeline entries without per-entry allocations, because there can be a million. */
 
 import { type LogEntry, lastZxidOf, type SnapshotEntry } from './format.ts'
 
@@ -31,6 +31,18 @@ export function orderByZxid(count: number, zxidAt: (index: number) => bigint): U
     }
   }
   return order
+}
+
+/** The length of the leading part of a sorted list for which `test` holds. */
+export function countWhile(length: number, test: (index: number) => boolean): number {
+  let low = 0
+  let high = length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (test(middle)) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 const cachedOrders = new WeakMap<readonly LogEntry[], Uint32Array>()

@@ -49,7 +49,7 @@ export function timelineFindings(
   ]
 }
 
-export function historyFindings(history: History, discarded: readonly Span[] = history.discarded): Finding[] {
+export function historyFindings(history: History, discarded: readonly Span[]): Finding[] {
   const { undecided } = history
   return [
     ...gapsOf(history).map(({ afterZxid, beforeZxid }) => {

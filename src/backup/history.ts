@@ -10,7 +10,7 @@
 import { counterOf, epochOf, isInitialZxid, startOfEpoch } from '../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../support/bigint.ts'
 import { Cover } from './cover.ts'
-import { logOrder } from './entry-order.ts'
+import { countWhile, logOrder } from './entry-order.ts'
 import type { LogEntry, SnapshotEntry } from './format.ts'
 import { confirmationsOf, discardsZxid, type Link, resolveLinks, type TimelineContent } from './links.ts'
 import { contains, type Span, union } from './spans.ts'
@@ -194,14 +194,7 @@ export class History {
 
   /** The first piece that ends after `zxid`. */
   #indexAfter(zxid: bigint): number {
-    let low = 0
-    let high = this.pieces.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.pieces[middle]!.toZxid > zxid) high = middle
-      else low = middle + 1
-    }
-    return low
+    return countWhile(this.pieces.length, (index) => this.pieces[index]!.toZxid <= zxid)
   }
 
   /** Whether any state precedes the first log. The first epoch may continue the data of a standalone server. */
@@ -291,6 +284,5 @@ const historyCaches = {
 export function historyOf(content: TimelineContent, options: HistoryOptions = {}): History {
   if (options.without?.size) return new History(content, options)
   const cache = options.undecided ? historyCaches.undecided : historyCaches.plain
-  if (!cache.has(content)) cache.set(content, new History(content, options))
-  return cache.get(content)!
+  return cache.getOrInsertComputed(content, () => new History(content, options))
 }

@@ -22,7 +22,7 @@ export function validSuccessions(catalog: Catalog): Succession[] {
 
 /** The timelines that have data and no successor. If all have a successor, none is ruled out. */
 export function liveTimelines(catalog: Catalog): number[] {
-  const idsWithData = catalog.timelines.map(({ id }) => id).filter((id) => catalog.hasData(id))
+  const idsWithData = catalog.idsWithData()
   if (idsWithData.length < 2) return idsWithData
   const successions = validSuccessions(catalog)
   const liveIds = idsWithData.filter((id) => !successions.some(({ timeline }) => timeline === id))

@@ -4,7 +4,7 @@
  */
 
 import { maxOf } from '../support/bigint.ts'
-import { logOrder, orderByZxid } from './entry-order.ts'
+import { countWhile, logOrder, orderByZxid } from './entry-order.ts'
 import { isLogEntry, type LogEntry, type Mark, type Position, type SnapshotEntry } from './format.ts'
 import type { TimelineContent } from './links.ts'
 
@@ -117,16 +117,4 @@ function highestZxidsSoFar(logs: readonly LogEntry[], order: Uint32Array): BigUi
     zxids[i] = highestZxid
   }
   return zxids
-}
-
-/** The length of the leading part of a sorted list for which `test` holds. */
-function countWhile(length: number, test: (index: number) => boolean): number {
-  let low = 0
-  let high = length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (test(middle)) low = middle + 1
-    else high = middle
-  }
-  return low
 }

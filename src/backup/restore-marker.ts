@@ -5,8 +5,6 @@ import { unlessError } from '../support/errors.ts'
 import { sha256 } from '../support/sha256.ts'
 import { decodeDocument, encodeDocument } from './format.ts'
 
-export { MARKER_NAME }
-
 export interface RestoreMarker {
   readonly id: string
   /** The repository and the timeline that were restored. `snapshot build` omits both, and `lastTimeline` too. */

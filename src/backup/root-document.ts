@@ -36,11 +36,7 @@ export async function openRoot(
   if (storedRoot !== undefined) return { document: storedRoot, isRootKnown: true, isNew: false }
 
   const reconstructedRoot = await inferLostRoot(store, requestedRecipients, write)
-  if (reconstructedRoot === undefined) {
-    if (!create) return undefined
-    const newRoot = await createRoot(store, requestedRecipients)
-    return { ...newRoot, isRootKnown: true }
-  }
+  if (reconstructedRoot === undefined) return create ? createRoot(store, requestedRecipients) : undefined
 
   // The repository exists but has lost repository.json. A writer stores it again; a reader keeps it only in memory.
   const rebuiltRoot = write || create ? await rebuildRoot(store, reconstructedRoot) : undefined
@@ -53,13 +49,13 @@ function readRoot(store: ObjectStore): Promise<RepositoryDocument | undefined> {
 }
 
 /** Creates repository.json if the location is empty. Throws `refused.not-empty`. */
-async function createRoot(store: ObjectStore, recipients: readonly string[]): Promise<Omit<OpenedRoot, 'isRootKnown'>> {
+async function createRoot(store: ObjectStore, recipients: readonly string[]): Promise<OpenedRoot> {
   let isNew = false
   if (!(await isOccupied(store))) {
     requireDecryptable(recipients)
     isNew = await store.putIfAbsent(ROOT_KEY, encodeDocument({ id: randomId(), createdMs: Date.now(), recipients }))
   }
-  return { document: await requireRoot(store), isNew }
+  return { document: await requireRoot(store), isRootKnown: true, isNew }
 }
 
 async function rebuildRoot(store: ObjectStore, document: RepositoryDocument): Promise<RepositoryDocument> {

@@ -14,7 +14,7 @@ import { periodOf } from './timeline-period.ts'
 /** Throws `usage` for a timeline that does not exist, `refused.timeline` and `refused.not-restorable`. */
 export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, requestedId: number | undefined): number {
   const { location } = catalog.repository.store
-  const idsWithData = catalog.timelines.map(({ id }) => id).filter((id) => catalog.hasData(id))
+  const idsWithData = catalog.idsWithData()
   if (idsWithData.length === 0) {
     const [damageError] = catalog.damaged.values()
     const hint = 'Run "zkops backup create" first.'

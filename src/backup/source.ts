@@ -128,7 +128,7 @@ async function withEarlierLogs(
 }
 
 function unreadTimelineFindings(catalog: Catalog, timeline: number): Finding[] {
-  const others = catalog.timelines.map(({ id }) => id).filter((id) => id !== timeline && catalog.hasData(id))
+  const others = catalog.idsWithData().filter((id) => id !== timeline)
   if (others.length === 0) return []
   const noun = others.length === 1 ? 'timeline' : 'timelines'
   const flags = others.map((id) => `--timeline ${id}`).join(' or ')

@@ -32,9 +32,7 @@ export function timelinesSharingHistory(catalog: Catalog, timeline: number, time
     new StoredMarks(catalog.content(id)).at(zxid)?.timeMs ?? catalog.history(id).timeOf(zxid) ?? 0
   const hadNotForkedYet = (id: number): boolean =>
     [id, timeline].some((side) => timeMs <= timeOf(side, lastSharedZxid(catalog, id, timeline)))
-  return catalog.timelines
-    .map(({ id }) => id)
-    .filter((id) => id !== timeline && catalog.hasData(id) && hadNotForkedYet(id))
+  return catalog.idsWithData().filter((id) => id !== timeline && hadNotForkedYet(id))
 }
 
 /** If both an `unproven` timeline (one that may be a copy) and its parent are listed, omits the superseded one. */

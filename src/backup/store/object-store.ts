@@ -66,8 +66,6 @@ export async function* keysOf(store: ObjectStore, prefix: string): AsyncIterable
   for await (const { key } of store.list(prefix)) yield [key]
 }
 
-export async function listAll(store: ObjectStore, prefix: string): Promise<ObjectEntry[]> {
-  const entries: ObjectEntry[] = []
-  for await (const entry of store.list(prefix)) entries.push(entry)
-  return entries
+export function listAll(store: ObjectStore, prefix: string): Promise<ObjectEntry[]> {
+  return Array.fromAsync(store.list(prefix))
 }

@@ -5,7 +5,7 @@
 
 import { Catalog } from '../../backup/catalog.ts'
 import { checkObject } from '../../backup/download.ts'
-import type { LogEntry, SnapshotEntry } from '../../backup/format.ts'
+import { isLogEntry, type LogEntry, type SnapshotEntry } from '../../backup/format.ts'
 import { multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { writeIndex } from '../../backup/manifest-index.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
@@ -198,8 +198,7 @@ function readBackCheck(objectCount: number, hasOlderObjects: boolean): Check {
 }
 
 function summarizeAdded(objects: readonly (LogEntry | SnapshotEntry)[]): Added {
-  // Only log entries have a `last` record.
-  const logs = objects.filter((object) => 'last' in object)
+  const logs = objects.filter(isLogEntry)
   return {
     snapshots: objects.length - logs.length,
     logs: logs.length,

@@ -1,7 +1,7 @@
 /* Describes an expiry for the user: its steps, what it loses, and what stays restorable. */
 
 import type { Catalog } from '../../backup/catalog.ts'
-import type { Succession, TimelineState } from '../../backup/format.ts'
+import { isLogEntry, type Succession, type TimelineState } from '../../backup/format.ts'
 import { liveTimelines, timelinesText } from '../../backup/live-timelines.ts'
 import { spanText } from '../../backup/restorable.ts'
 import { countTransactions, spanOf, union } from '../../backup/spans.ts'
@@ -45,8 +45,7 @@ function retirementStep(catalog: Catalog, timeline: number): Step {
 function deletionSteps({ timeline, closed, floorZxid }: TimelineState, { expired }: Expiry): Step[] {
   const entries = expired.filter((entry) => entry.timeline === timeline)
   if (entries.length === 0) return []
-  // Only log entries have a `last` record.
-  const logCount = entries.filter((entry) => 'last' in entry).length
+  const logCount = entries.filter(isLogEntry).length
   const counts = `${plural(entries.length - logCount, 'snapshot')} and ${plural(logCount, 'log')}`
   const scope = closed
     ? 'the whole timeline ended before the window'
@@ -75,7 +74,7 @@ export function expiryNotes({ cutoffMs, data }: Expiry, location: string, keepFo
 
 export function lossOf({ states, expired, data }: Expiry): Loss {
   const bytes = data.reduce((sum, { size }) => sum + size, 0)
-  const expiredLogs = expired.filter((entry) => 'last' in entry)
+  const expiredLogs = expired.filter(isLogEntry)
   const spans = states
     .flatMap(({ timeline }) => union(expiredLogs.filter((log) => log.timeline === timeline).map(spanOf)))
     .sort((a, b) => ascending(a.fromZxid, b.fromZxid))

@@ -7,11 +7,12 @@ import { lastZxidOf, RETIRED, type Succession, type TimelineState } from '../../
 import { endOf, liveTimelines, multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { replaysOf } from '../../backup/replay-marks.ts'
 import { oldestNeededSnapshot } from '../../backup/retention.ts'
-import type { AbandonedTimeline, BackupStatus } from '../../backup/status.ts'
+import type { AbandonedTimeline } from '../../backup/status.ts'
 import { undecidedWrites } from '../../backup/undecided-writes.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import type { Policy } from './expire-selection.ts'
 
 /** Timelines are numbered from 1. The state with id 0 holds the epoch that restores have reserved. */
 const REPOSITORY_STATE = 0
@@ -36,13 +37,6 @@ export function retirement(catalog: Catalog, timeline: number | undefined): Succ
   )
 }
 
-interface Expiry {
-  readonly statuses: readonly BackupStatus[]
-  readonly cutoffMs: number
-  readonly retiring: readonly Succession[]
-  readonly retiredWrites: readonly AbandonedTimeline[]
-}
-
 /**
  * Each timeline is kept whole, closed so that all of it expires, or trimmed to the oldest snapshot that is needed to
  * restore `cutoffMs`. Live timelines are kept whole while there are several, because any of them may be the right one.
@@ -51,7 +45,7 @@ interface Expiry {
  */
 export async function newStates(
   catalog: Catalog,
-  { statuses, cutoffMs, retiring, retiredWrites }: Expiry,
+  { statuses, cutoffMs, retiring, retiredWrites }: Omit<Policy, 'nowMs' | 'states'>,
   signal: AbortSignal,
 ): Promise<{ states: TimelineState[]; findings: Finding[] }> {
   const keepsEverything = cutoffMs === Number.NEGATIVE_INFINITY

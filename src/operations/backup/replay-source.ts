@@ -15,6 +15,7 @@ import type { Check } from '../../support/change.ts'
 import { isCode, isKind } from '../../support/errors.ts'
 import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
+import { onAbort } from '../../support/on-abort.ts'
 import type { TaskContext } from '../../support/progress.ts'
 import { coreCount } from '../../support/thread.ts'
 import type { EarlyReplay } from './early-replay.ts'
@@ -134,11 +135,9 @@ export class SourceReplay {
     const earlyReplay = this.#early.replay
     const { signal } = this.#context
     signal.throwIfAborted()
-    const stop = (): void => void earlyReplay.stop()
-    signal.addEventListener('abort', stop)
+    using _listener = onAbort(signal, () => void earlyReplay.stop())
     earlyReplay.setLimit({ zxid: toZxid, isFinal: true })
     const result = await earlyReplay.result
-    signal.removeEventListener('abort', stop)
     if (result === undefined || result.proof.verdict === 'differs') return undefined
     const replayedZxid = result.proof.toZxid
     const coversStoredRecords = replayedZxid >= this.#storedZxid!

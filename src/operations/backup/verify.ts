@@ -60,9 +60,7 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   const audit = await auditObjects(catalog, options)
   const { excludedKeys } = audit
   const chain = await checkChains(catalog, excludedKeys, options)
-  const histories = catalog.timelines
-    .map(({ id }) => ({ id, history: catalog.history(id, { without: excludedKeys }) }))
-    .filter(({ id }) => catalog.history(id).headZxid !== undefined)
+  const histories = catalog.idsWithData().map((id) => ({ id, history: catalog.history(id, { without: excludedKeys }) }))
   const liveIds = liveTimelines(catalog)
 
   const findings = [

@@ -114,7 +114,7 @@ function unusedTimelineLike(timeline: TimelineDocument, catalog: Catalog): Timel
   const newestTimeline = catalog.timelines.at(-1)
   if (newestTimeline === undefined) return undefined
   const { id, parent, restore, reason } = newestTimeline
-  const isUnused = !catalog.state(id).closed && catalog.history(id).headZxid === undefined
+  const isUnused = !catalog.state(id).closed && !catalog.hasData(id)
   const hasSameOrigin = parent === timeline.parent && restore === timeline.restore && reason === timeline.reason
   return isUnused && hasSameOrigin ? newestTimeline : undefined
 }

@@ -65,9 +65,7 @@ export class Permit {
       .slice(0, -1)
       .filter((subject) => !belongsToTimeline(subject, catalog, identified))
       .map(({ chain }) => chain)
-    this.#otherTimelines = catalog.timelines
-      .map(({ id }) => id)
-      .filter((id) => id !== timeline.id && catalog.history(id).headZxid !== undefined)
+    this.#otherTimelines = catalog.idsWithData().filter((id) => id !== timeline.id)
     this.#proof = outline === undefined ? undefined : prove(subjects.at(-1)!, content)
     this.#isFinal = mayChangeTimeline(catalog, source, identified) || (this.#proof?.isBehind ?? false)
     this.#peers = peersOnBranch(catalog, identified)

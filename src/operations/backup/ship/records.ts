@@ -9,7 +9,7 @@ import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { FIELD, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
 import { ANY_JUTE_MAXBUFFER, type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
-import { isCode } from '../../../support/errors.ts'
+import { unlessError } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import { LiveLog } from '../../log/tail/live-log.ts'
 import type { Source, SourceFile } from '../source/source.ts'
@@ -31,15 +31,8 @@ export async function openLog(
 ): Promise<LiveLog | undefined> {
   const file = await source.open(log)
   if (file === undefined) return undefined
-  try {
-    return new LiveLog(
-      { file, nameZxid: log.zxid, stray: false },
-      { kernel, juteMaxbuffer: ANY_JUTE_MAXBUFFER, signal },
-    )
-  } catch (error) {
-    if (isCode(error, 'input.missing')) return undefined
-    throw error
-  }
+  const options = { kernel, juteMaxbuffer: ANY_JUTE_MAXBUFFER, signal }
+  return unlessError('input.missing', () => new LiveLog({ file, nameZxid: log.zxid, stray: false }, options))
 }
 
 /** The zxid of the last complete record in the newest log. */

@@ -241,7 +241,7 @@ export class Shipper {
 
   /** A timeline supersedes another only once it has data of its own. */
   #dueSuccessions(addsData: boolean): readonly Succession[] {
-    const hasData = addsData || this.#catalog.history(this.timeline.id).headZxid !== undefined
+    const hasData = addsData || this.#catalog.hasData(this.timeline.id)
     return hasData ? this.#successions : []
   }
 

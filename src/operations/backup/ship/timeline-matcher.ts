@@ -50,7 +50,7 @@ export class TimelineMatcher {
     if (specifiedId !== undefined && (specifiedId > highestId || catalog.state(specifiedId).closed)) {
       throw new ZkopsError('usage', `${catalog.repository.store.location} has no timeline ${specifiedId}`)
     }
-    const usedTimelines = catalog.timelines.filter(({ id }) => catalog.history(id).headZxid !== undefined)
+    const usedTimelines = catalog.timelines.filter(({ id }) => catalog.hasData(id))
     if (usedTimelines.length === 0) return this.#matchEmptyRepository()
 
     const quickMatch = await this.#matchNewestLogs(usedTimelines, options)
