@@ -5,7 +5,7 @@ import { permsText } from '../txnlog/perms.ts'
 import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
-import { type NodeKind, nodeKind, pathAt, STAT } from './node.ts'
+import { type NodeKind, nodeKind, pathAt, pathText, STAT } from './node.ts'
 import type { NodeBatch } from './scan.ts'
 
 /** All specified conditions must match. */
@@ -37,9 +37,7 @@ export function nodeFilter({
     if (kinds !== undefined && !kinds.has(nodeKind(storedOwner))) return false
     if (matchesAcl !== undefined && !matchesAcl(batch.acls, view.getBigInt64(aclAt))) return false
     if (matchesPath === undefined) return true
-    const pathBytes = pathAt(batch, row)
-    // A snapshot stores the root with an empty path.
-    return matchesPath(pathBytes.length === 0 ? '/' : textOf(pathBytes))
+    return matchesPath(pathText(pathAt(batch, row)))
   }
 }
 

@@ -45,7 +45,6 @@ function readTxn(reader: JuteReader, bytes: Uint8Array, to: number): Txn {
   return { header, body, digest, trailing: reader.remaining === 0 ? NO_BYTES : reader.bytes(reader.remaining) }
 }
 
-/** Decodes a record of a batch. */
 export function txnAt({ bytes, view, table }: RecordBatch, row: number): Txn {
   // The table has two words per record.
   const payloadAt = table[2 * row]! + RECORD_HEAD_BYTES

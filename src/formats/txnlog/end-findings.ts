@@ -11,7 +11,7 @@ import { SERVERS } from './servers.ts'
 import { isCleanTail, mayBeCut, type Tail, tailOf } from './tail.ts'
 
 /** The finding for a record that was read despite a checksum mismatch. */
-export function checksumFinding(location: Pick<Finding, 'file' | 'offset' | 'zxid'>): Finding {
+export function checksumFinding(location: Location): Finding {
   const servers = SERVERS.checksum
   return { ...BAD_CHECKSUM, severity: 'error', ...location, evidence: { servers } }
 }

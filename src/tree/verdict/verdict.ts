@@ -35,7 +35,6 @@ export interface MemberEvidence {
 
 export type EqualityVerdict = 'same' | 'different' | 'unknown'
 
-/** The verdict for one pair of members. */
 export interface PairVerdict {
   readonly a: string
   readonly b: string
@@ -54,7 +53,6 @@ export interface UnverifiedMember {
   readonly reason: 'not-compared' | 'mismatches' | 'unchecked-tail'
 }
 
-/** The scope of the verified agreement. */
 export interface VerifiedScope {
   /** The largest group of members that the evidence shows to agree; empty if no two members do. */
   readonly members: readonly string[]

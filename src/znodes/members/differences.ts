@@ -6,7 +6,7 @@ import { record, type Tally, tally } from '../../change/znodes/tally.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { dataValue } from '../../support/data-value.ts'
 import { sha256 } from '../../support/sha256.ts'
-import { isWithin, parentPath } from '../../support/znode-path.ts'
+import { commonAncestor } from '../../support/znode-path.ts'
 import { hasExclusiveWrite, type TreeTally, treeTally } from '../../tree/verdict/znodes.ts'
 import { type ConfirmedDifference, isUnreadableCopy, type Round, type ZnodePart } from './copies.ts'
 
@@ -98,8 +98,7 @@ export class Differences {
         root: path,
       }))
       record(exclusiveWrites.znodes, path)
-      // Move the root up until its subtree contains this path too.
-      while (!isWithin(path, exclusiveWrites.root)) exclusiveWrites.root = parentPath(exclusiveWrites.root)
+      exclusiveWrites.root = commonAncestor([exclusiveWrites.root, path])
     }
   }
 }

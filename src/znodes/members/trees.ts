@@ -185,8 +185,6 @@ function isServerOwned(path: string): boolean {
 
 async function readAll({ connection, rate }: Source, paths: readonly string[]): Promise<readonly LiveZnode[]> {
   await rate.take(paths.length)
-  const znodes: LiveZnode[] = []
   const stats = await readStats(connection, paths)
-  for await (const znode of withValues(connection, stats, { keepOrphans: true })) znodes.push(znode)
-  return znodes
+  return Array.fromAsync(withValues(connection, stats, { keepOrphans: true }))
 }

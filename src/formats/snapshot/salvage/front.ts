@@ -27,7 +27,7 @@ export interface Front {
   /** SESSION_BYTES per session. */
   readonly sessionBytes: Uint8Array
   readonly acls: PartState
-  readonly lists: readonly (readonly [ref: bigint, list: AclList])[]
+  readonly lists: Lists
 }
 
 const SESSIONS_AT = SNAPSHOT_HEADER_BYTES + INT_BYTES

@@ -7,8 +7,9 @@ import { INT_BYTES, LONG_BYTES } from '../../jute/sizes.ts'
 import { textOf } from '../../txnlog/filter.ts'
 import type { SnapshotInput } from '../input.ts'
 import { END_PATH_BYTES, SLASH } from '../node.ts'
-import { type NodeBounds, pathLength, peekNode, plausibleEnd, plausiblePath } from '../plausible.ts'
+import { type NodeBounds, pathLength, plausibleEnd } from '../plausible.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../trailer.ts'
+import { pathAt } from './root-search.ts'
 
 export type MatchKind = 'node' | 'end'
 
@@ -92,10 +93,8 @@ export class NodeSearch {
   async claimedPath(): Promise<string | null> {
     const { input, options } = this
     const length = await pathLength(input, options.maxLength)
-    const node = length === undefined ? undefined : await peekNode(input, 0, length)
-    if (length === undefined || node === undefined) return null
-    const path = node.bytes.subarray(node.at + INT_BYTES, node.at + INT_BYTES + length)
-    return plausiblePath(path, 0, length) ? textOf(path) : null
+    const path = length === undefined ? undefined : await pathAt(input, input.offset, length)
+    return path === undefined ? null : textOf(path)
   }
 
   /** Whether bytes are missing between these two offsets. */
