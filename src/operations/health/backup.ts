@@ -3,7 +3,7 @@
 import type { BackupStatus } from '../../backup/status.ts'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import { HOUR_MS } from '../../support/duration.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { contained, ZkopsError } from '../../support/errors.ts'
 import { backupAgeOf } from './backup-age.ts'
 import type { HealthMetric } from './metrics.ts'
 import type { Limits } from './rule.ts'
@@ -24,21 +24,19 @@ export async function backupFacts(
   signal: AbortSignal,
 ): Promise<BackupFacts> {
   const { repo } = settings
-  const { readBackupStatus } = await import('./backup-reader.ts')
+  const { backupStatus } = await import('../../backup/status.ts')
   const deadline = AbortSignal.timeout(timeoutMs)
-  const readSignal = AbortSignal.any([signal, deadline])
-  // `reading` is null if the caller or the deadline aborted the read.
-  const reading = await readBackupStatus(settings, readSignal).catch((error) =>
-    readSignal.aborted ? null : Promise.reject(error),
-  )
-  if (reading !== null && reading.failure === undefined) return { repo, latest: reading.latest, problem: null }
-
-  signal.throwIfAborted()
-  if (deadline.aborted) return { repo, latest: null, problem: `${repo} did not answer within ${timeoutMs} ms` }
-  const { code, message, hint } = reading!.failure!
-  if (code === 'usage') throw new ZkopsError(code, message, { hint })
-  // A repository that does not exist means that there is no backup, not that reading failed.
-  return { repo, latest: null, problem: code === 'input.no-repository' ? null : message }
+  try {
+    const latest = await backupStatus(settings, AbortSignal.any([signal, deadline]))
+    return { repo, latest: latest ?? null, problem: null }
+  } catch (error) {
+    signal.throwIfAborted()
+    if (deadline.aborted) return { repo, latest: null, problem: `${repo} did not answer within ${timeoutMs} ms` }
+    const { code, message, hint } = contained(error, signal)
+    if (code === 'usage') throw new ZkopsError(code, message, { hint })
+    // A repository that does not exist means that there is no backup, not that reading failed.
+    return { repo, latest: null, problem: code === 'input.no-repository' ? null : message }
+  }
 }
 
 /** No metric is reported if the age is unknown. */

@@ -13,7 +13,7 @@ import { type Issue, metric, type Rule } from './rule.ts'
 import type { HealthView } from './view.ts'
 
 /** The events that a restart leaves behind. */
-const INTERRUPTION_CODES = new Set(['health.restarted', 'health.elections', 'health.leader-changed'])
+export const INTERRUPTION_CODES = new Set(['health.restarted', 'health.elections', 'health.leader-changed'])
 
 /** These last from the first restart of a roll to its last, because only some members have the change. */
 const PARTIAL_CHANGE_CODES = new Set([

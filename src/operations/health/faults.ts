@@ -3,6 +3,7 @@
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Alert, Fault, Verdict } from '../../ensemble/state/state.ts'
 import type { Finding } from '../../support/finding.ts'
+import { INTERRUPTION_CODES } from './excuses.ts'
 import type { Gap, Reason } from './gaps.ts'
 import type { HealthStatus } from './judge.ts'
 import { RULES } from './rules/index.ts'
@@ -18,7 +19,6 @@ export interface Faults {
 }
 
 const OUTAGE_CODES = new Set(['health.no-answer', 'health.no-quorum', 'health.member-down', 'health.not-serving'])
-const INTERRUPTION_CODES = new Set(['health.restarted', 'health.elections', 'health.leader-changed'])
 /** The gaps that can appear after a rule has found a fault. The other reasons are permanent in a setup. */
 const LOST_DATA: readonly Reason[] = ['silent', 'exec', 'process', 'port', 'session', 'admin', 'slow', 'role']
 

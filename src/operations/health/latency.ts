@@ -71,12 +71,7 @@ function recentRunMetrics(member: ObservedMember, view: HealthView): Metrics {
 }
 
 function periodsBetween(samples: readonly Metrics[], timer: Timer): readonly Period[] {
-  const periods: Period[] = []
-  for (let i = 1; i < samples.length; i++) {
-    const period = periodOf(samples[i - 1]!, samples[i]!, timer)
-    if (period !== undefined) periods.push(period)
-  }
-  return periods
+  return samples.slice(1).flatMap((sample, i) => periodOf(samples[i]!, sample, timer) ?? [])
 }
 
 /** One sample gives no mean. But if no request has ever reached the limit, no further sample is needed. */

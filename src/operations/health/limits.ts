@@ -1,7 +1,7 @@
 /* The selection of rules, and their thresholds. The inventory overrides the defaults, and flags override both. */
 
 import type { Threshold } from '../../config/inventory/inventory.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
+import { suggestionFor } from '../../support/did-you-mean.ts'
 import { DAY_MS, durationMs, HOUR_MS } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Limits, type Rule, ruleName, type Unit } from './rule.ts'
@@ -67,10 +67,8 @@ const UNIT_MS: Readonly<Partial<Record<Unit, number>>> = { h: HOUR_MS, d: DAY_MS
 const NO_LIMITS: Limits = { warn: null, critical: null }
 
 function unknownThresholdError(key: string, names: readonly string[]): ZkopsError {
-  const nearest = didYouMean(key, names)
-  return new ZkopsError('usage', `unknown threshold "${key}"`, {
-    hint: nearest === undefined ? `Use one of: ${names.join(', ')}.` : `Did you mean ${nearest}?`,
-  })
+  const hint = suggestionFor(key, names) ?? `Use one of: ${names.join(', ')}.`
+  return new ZkopsError('usage', `unknown threshold "${key}"`, { hint })
 }
 
 /** Converts a number, percentage or duration to the rule's unit. Returns null for a disabled threshold. */
@@ -98,10 +96,8 @@ export function chosenRules(only: readonly string[], skip: readonly string[]): r
   const requireRule = (name: string) => {
     const rule = rulesByName.get(name)
     if (rule !== undefined) return rule
-    const nearest = didYouMean(name, [...rulesByName.keys()])
-    throw new ZkopsError('usage', `unknown health rule "${name}"`, {
-      hint: nearest === undefined ? 'Run "zkops explain" to list all codes.' : `Did you mean ${nearest}?`,
-    })
+    const hint = suggestionFor(name, rulesByName.keys()) ?? 'Run "zkops explain" to list all codes.'
+    throw new ZkopsError('usage', `unknown health rule "${name}"`, { hint })
   }
 
   const selectedRules = new Set(only.map(requireRule))

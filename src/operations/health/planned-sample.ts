@@ -34,8 +34,8 @@ export async function takeJudgedSample(run: Run, before: HealthView['before']): 
 }
 
 async function sampleOnce(run: Run, before: HealthView['before']): Promise<JudgedSample & { isProvisional: boolean }> {
-  const { found, rules, limits, options } = run
-  const sample = await takeSample({ found, rules, limits, options, before, stateless: run.file === null })
+  const { found, options } = run
+  const sample = await takeSample(run, before)
   const { view } = sample
   const addresses = view.members.map(({ address }) => address)
   const files = windowFilesOf(found.target, run.ensembleFile ?? undefined, addresses)

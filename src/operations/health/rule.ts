@@ -9,6 +9,7 @@ import { memberKey, memberName } from '../../ensemble/overview.ts'
 import { type Remedy, remedyText } from '../../ensemble/remedies.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import type { FindingExplanation, Severity } from '../../support/finding.ts'
+import { listText } from '../../support/plural.ts'
 import type { Gap } from './gaps.ts'
 import type { HealthView } from './view.ts'
 
@@ -142,10 +143,7 @@ export const unitText = (unit: Unit): string => (unit === '%' || unit === '' ? u
 export const rounded = (value: number): number => (value < 100 ? Math.round(value * 100) / 100 : Math.round(value))
 
 /** `server 1, server 2 and server 3`. */
-export function namesOf(members: readonly ObservedMember[]): string {
-  const names = members.map(memberName)
-  return names.length < 2 ? (names[0] ?? '') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
-}
+export const namesOf = (members: readonly ObservedMember[]): string => listText(members.map(memberName))
 
 export function metric({ answer }: ObservedMember, name: string): number | null {
   return answer?.metrics.get(name) ?? null

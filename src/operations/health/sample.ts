@@ -8,35 +8,15 @@ import type { Overview } from '../../ensemble/overview.ts'
 import { writeHazard } from '../../ensemble/stop/write-guard.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { collectDetails, type DetailOptions } from './details.ts'
+import { collectDetails } from './details.ts'
 import { applicableRules } from './keeper.ts'
-import { chosenRules, type LimitsOf } from './limits.ts'
+import { chosenRules } from './limits.ts'
 import { measureLatency } from './measure.ts'
+import type { Run } from './prepare-run.ts'
 import { measureProgress } from './progress.ts'
-import type { Rule } from './rule.ts'
 import { clientPort } from './rules/client-ports.ts'
 import { noSession } from './rules/reachability.ts'
 import { expectationsOf, type HealthView, healthView } from './view.ts'
-
-interface SampleOptions extends Pick<DetailOptions, 'local' | 'backup' | 'effort' | 'signal'> {
-  readonly server: number | undefined
-  readonly skip: readonly string[]
-  readonly state: string | undefined
-  readonly omitsDiagnose?: boolean
-  readonly withAddedMembers?: (() => Promise<FoundTarget>) | undefined
-  readonly onObserved?: (members: readonly ObservedMember[]) => void
-}
-
-interface SampleRequest {
-  readonly found: FoundTarget
-  readonly rules: readonly Rule[]
-  readonly limits: LimitsOf
-  readonly options: SampleOptions
-  /** The state of the previous run. */
-  readonly before: HealthView['before']
-  /** This run stores no state. */
-  readonly stateless: boolean
-}
 
 export interface Sample extends Pick<ObservedTarget, 'name' | 'tookMs'> {
   readonly view: HealthView
@@ -51,9 +31,10 @@ const SESSION_RULE_CODES: ReadonlySet<string> = new Set([
 ])
 
 /** Observes the members, collects the details that the applicable rules need, and measures latency and progress. */
-export async function takeSample(request: SampleRequest): Promise<Sample> {
-  const { found: foundTarget, rules, limits, options, before, stateless } = request
+export async function takeSample(run: Run, before: HealthView['before']): Promise<Sample> {
+  const { found: foundTarget, rules, limits, options } = run
   const { target } = foundTarget
+  const stateless = run.file === null
   // `local` is true with --local, false with --no-local, and otherwise undefined, which allows host checks by exec.
   const { local, signal } = options
   const observed = await observeConfirmed(foundTarget, {
@@ -70,7 +51,7 @@ export async function takeSample(request: SampleRequest): Promise<Sample> {
 
   const completed = mayLackMembers(observed.overview, target) ? await options.withAddedMembers?.() : undefined
   if (completed !== undefined && completed.target.servers.length > target.servers.length) {
-    return takeSample({ ...request, found: completed })
+    return takeSample({ ...run, found: completed }, before)
   }
 
   // Opening a session is a write, so the rules that do so are dropped if a write would endanger a member.

@@ -39,7 +39,7 @@ export interface StepFailure {
 export async function runRound({ writer, reader, parent, path, timeoutMs }: Round): Promise<Times | StepFailure> {
   const initialData = canaryPayload('made')
   const changed = canaryPayload('changed')
-  const watch = createWatcher()
+  const watch = Promise.withResolvers<WatchEvent['type']>()
   const times: Partial<Record<Step, number>> = {}
   let step: Step = 'create'
   const timed = async (name: Step, work: () => Promise<void>) => {
@@ -52,13 +52,13 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
     await timed('create', () => createCanary(writer, parent, path, initialData))
     await timed('read', async () => {
       await reader.sync(path)
-      const { data } = await reader.read(path, watch.onEvent)
+      const { data } = await reader.read(path, ({ type }) => watch.resolve(type))
       if (!data?.equals(initialData)) throw mismatchError(`the data read from ${path} differs from the data written`)
     })
     await timed('watch', async () => {
       await writer.set(path, changed)
       const lost = reader.lost.then((error) => Promise.reject(error))
-      const type = await withTimeout(Promise.race([watch.type, lost]), timeoutMs)
+      const type = await withTimeout(Promise.race([watch.promise, lost]), timeoutMs)
       if (type === undefined) throw mismatchError(`the watch on ${path} did not fire within ${timeoutMs} ms`)
       if (type !== 'changed') throw mismatchError(`the watch on ${path} fired with an unexpected event: ${type}`)
     })
@@ -73,11 +73,6 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
     if (!NO_RESPONSE.includes(error.code)) await writer.delete(path).catch(() => {})
     return { step, error }
   }
-}
-
-function createWatcher() {
-  const { promise: type, resolve: notify } = Promise.withResolvers<WatchEvent['type']>()
-  return { type, onEvent: (event: WatchEvent) => notify(event.type) }
 }
 
 /** If the server does not respond, the znode is removed when the session ends. */

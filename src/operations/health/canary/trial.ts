@@ -5,6 +5,7 @@
 
 import { holdSession } from '../../../ensemble/held-session.ts'
 import { RouteLog } from '../../../net/client/route-log.ts'
+import { SESSION_SERVER_IDS } from '../../../net/client/session-id.ts'
 import type { OpenSession, SessionOptions } from '../../../net/client/types.ts'
 import type { TlsMaterial } from '../../../net/exchange.ts'
 import { serverOf } from '../../../net/observe/from-client.ts'
@@ -34,8 +35,6 @@ export interface TrialOptions extends Pick<SessionOptions, 'auth' | 'sasl' | 'ro
   readonly tls: TlsMaterial | null
 }
 
-/** A session id contains only the lowest byte of the server id. */
-const SESSION_SERVER_IDS = 256
 const CONNECT_ROUND_TRIPS = 2
 
 /** Opens a session on the member. Server errors are returned as a failure, and all others are thrown. */

@@ -21,23 +21,11 @@ import { localReadAccess } from '../../config/server-view.ts'
 import { configsOf, type MemberFiles, type UnreadMember } from './sources.ts'
 
 /** A member's configuration, and the means to read the stores that it names. */
-type Source = LocalSource | SurveyedSource
-
-/** The configuration was read directly from a file on this machine. */
-interface LocalSource {
-  readonly kind: 'local'
+interface Source {
   readonly config: Member
   readonly access: ReadAccess
-}
-
-/** The configuration was found by a survey of the member's host. */
-interface SurveyedSource {
-  readonly kind: 'surveyed'
-  readonly id: number
-  readonly config: Member
-  readonly access: ReadAccess
-  /** Null for this machine. */
-  readonly host: MemberHost | null
+  /** Absent if the configuration was read directly from a file. `host` is null for this machine. */
+  readonly surveyed?: { readonly id: number; readonly host: MemberHost | null }
 }
 
 interface Members {
@@ -53,9 +41,7 @@ export async function readMembers(
   signal: AbortSignal,
 ): Promise<Members> {
   const localConfigs = configsOf(files, foundTarget?.target ?? null)
-  const localSources = localConfigs.map(
-    (config): Source => ({ kind: 'local', config, access: localReadAccess(config) }),
-  )
+  const localSources = localConfigs.map((config): Source => ({ config, access: localReadAccess(config) }))
   const servers = foundTarget === null ? [] : serversToSurvey(foundTarget, localConfigs)
   const surveys = await Promise.all(
     servers.map((server) => surveySource(server, signal).catch((error) => failedRead(server.id, error, signal))),
@@ -72,7 +58,7 @@ export async function readMembers(
     sources.map((source) =>
       readMember(source, release, usesNetwork, signal).then(
         (files): Reading => ({ files }),
-        (error) => (source.kind === 'local' ? Promise.reject(error) : failedRead(source.id, error, signal)),
+        (error) => (source.surveyed ? failedRead(source.surveyed.id, error, signal) : Promise.reject(error)),
       ),
     ),
   )
@@ -110,9 +96,9 @@ async function readMember(
   resolvesPeers: boolean,
   signal: AbortSignal,
 ): Promise<MemberFiles> {
-  const { config, access } = source
-  const isLocal = source.kind === 'local'
-  const host = isLocal ? null : source.host
+  const { config, access, surveyed } = source
+  const isLocal = surveyed === undefined
+  const host = surveyed?.host ?? null
   const stores = isLocal
     ? storesOf(config, release, access)
     : await readStores(config, release, host, undefined, access)
@@ -134,11 +120,9 @@ async function surveySource(server: TargetServer, signal: AbortSignal): Promise<
   const hasFailed = survey?.failure !== undefined
   if (isUnknownStart(nextStart)) return { unread: { id, subject: 'stores', why: nextStart, hasFailed } }
   const source: Source = {
-    kind: 'surveyed',
-    id,
     config: nextStart.config,
     access: readAccessOf(nextStart.survey),
-    host: remoteHost(server, signal),
+    surveyed: { id, host: remoteHost(server, signal) },
   }
   const arePermissionsUnknown = configuredStores(nextStart.config).some(
     ({ location }) => source.access(location.value)?.answer === 'unknown',

@@ -73,7 +73,6 @@ export const noAnswer: Rule = rule({
       message: `${subject}; ${failure}`,
       evidence: { asked: members.length },
       remedy: cutOff ? cutOffHint({ members }) : (platformRemedy(members) ?? remedy),
-      expectedInMaintenance: false,
     }
   },
 })

@@ -170,7 +170,7 @@ export const REACHABILITY_RULES: readonly Rule[] = [
   }),
   tlsMismatch,
   clientPort,
-  rule({
+  memberRule({
     code: 'health.not-serving',
     summary: 'A member responds but is not serving requests.',
     cause:
@@ -181,19 +181,16 @@ export const REACHABILITY_RULES: readonly Rule[] = [
       `Wait if it is receiving a snapshot, because a restart begins the transfer again. ${askDiagnose}`,
     source: 'ZooKeeperServer.isRunning; four-letter commands return "not currently serving requests"',
     needs: memberNeed(whyUnreported, (member) => stateOf(member) !== 'unknown'),
-    perMember: true,
-    *check(view) {
-      for (const member of view.members) {
-        if (stateOf(member) !== 'looking') continue
-        const { forMs } = view.breach('health.not-serving', memberKey(member))
-        // A member may take up to initLimit to sync with its leader.
-        const isOverdue = forMs > Math.max(ERROR_AFTER_MS, view.initLimitMs())
-        const zab = member.answer?.zabState ?? null
-        const since = forMs === 0 ? '' : ` for at least ${Math.round(forMs / 1000)} s`
-        const phaseText = zab === null || zab === '' ? '' : ` (${zab})`
-        const message = `the server responds but is not serving requests${since}${phaseText}`
-        yield { severity: isOverdue ? 'error' : 'warning', member, message, evidence: { forMs, zabState: zab } }
-      }
+    *check(member, view) {
+      if (stateOf(member) !== 'looking') return
+      const { forMs } = view.breach('health.not-serving', memberKey(member))
+      // A member may take up to initLimit to sync with its leader.
+      const isOverdue = forMs > Math.max(ERROR_AFTER_MS, view.initLimitMs())
+      const zab = member.answer!.zabState ?? null
+      const since = forMs === 0 ? '' : ` for at least ${Math.round(forMs / 1000)} s`
+      const phaseText = zab === null || zab === '' ? '' : ` (${zab})`
+      const message = `the server responds but is not serving requests${since}${phaseText}`
+      yield { severity: isOverdue ? 'error' : 'warning', message, evidence: { forMs, zabState: zab } }
     },
   }),
   noSession,

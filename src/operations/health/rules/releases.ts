@@ -19,8 +19,7 @@ function byVersion(members: readonly ObservedMember[]): ReadonlyMap<string, read
 
 /** The known releases that members report, each with the members that run it. */
 function releasesOf(members: readonly ObservedMember[]) {
-  const groups = byVersion(members)
-  return [...groups].flatMap(([version, running]) => {
+  return [...byVersion(members)].flatMap(([version, running]) => {
     const release = releaseOf(version)
     if (release === undefined) return []
     return [{ release, names: namesOf(running), evidence: { version, members: idsOf(running) } }]
