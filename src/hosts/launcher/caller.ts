@@ -6,13 +6,10 @@
 
 import type { Unit } from '../installation/model.ts'
 import { chooseSupervisor } from '../supervisor/choose.ts'
-import type { HostRoute } from '../supervisor/command.ts'
 import { launchOfRunning, notedLaunch } from '../supervisor/script-launch.ts'
-import type { Survey } from '../survey/model.ts'
-import type { Texts } from './launcher.ts'
-import { isObstacle, type Obstacle } from './launcher.ts'
+import { isObstacle, type Obstacle, type Texts } from './launcher.ts'
 import { type UnitFiles, unitVariables, type Variables } from './service.ts'
-import { type Account, queryService, type ServiceCommand } from './service-facts.ts'
+import { type Account, queryService, type ServiceCommand, type SurveyedHost } from './service-facts.ts'
 import { readUnitFiles } from './unit-files.ts'
 
 export interface Caller extends ServiceCommand {
@@ -26,16 +23,17 @@ export interface Caller extends ServiceCommand {
 }
 
 /** Returns the caller, or an obstacle: the reason why it is unknown. Throws the failures of `exec`. */
-export async function callerOf(survey: Survey, route: HostRoute, signal: AbortSignal): Promise<Caller | Obstacle> {
-  const isRunning = survey.process !== undefined
-  const choice = chooseSupervisor(survey.installation!, isRunning)
-  if (choice.kind === 'systemd') return unitCaller(choice.unit, survey, route, signal)
-  if (choice.kind === 'init') return loadedCaller(choice.script, choice.script, survey, route, signal)
-  return shellCaller(survey, route, signal)
+export async function callerOf(host: SurveyedHost): Promise<Caller | Obstacle> {
+  const { installation, process } = host.survey
+  const isRunning = process !== undefined
+  const choice = chooseSupervisor(installation!, isRunning)
+  if (choice.kind === 'systemd') return unitCaller(choice.unit, host)
+  if (choice.kind === 'init') return loadedCaller(choice.script, choice.script, host)
+  return shellCaller(host)
 }
 
 /** Without a service, the facts come from the running process, or else from the note of its last launch. */
-export async function shellCaller(survey: Survey, route: HostRoute, signal: AbortSignal): Promise<Caller | Obstacle> {
+export async function shellCaller({ survey, route, signal }: SurveyedHost): Promise<Caller | Obstacle> {
   const isRunning = survey.process !== undefined
   const launch = isRunning
     ? await launchOfRunning(survey, route, signal)
@@ -50,15 +48,10 @@ export async function shellCaller(survey: Survey, route: HostRoute, signal: Abor
   return { account: [uid, gid, groups], cwd, unit: undefined, initScript: undefined, environment: () => variables }
 }
 
-async function unitCaller(
-  unit: Unit,
-  survey: Survey,
-  route: HostRoute,
-  signal: AbortSignal,
-): Promise<Caller | Obstacle> {
-  const service = await queryService(unit.name, survey, route, signal)
+async function unitCaller(unit: Unit, host: SurveyedHost): Promise<Caller | Obstacle> {
+  const service = await queryService(unit.name, host)
   if (isObstacle(service)) return service
-  const files = await readUnitFiles(unit, route, signal)
+  const files = await readUnitFiles(unit, host.route, host.signal)
   return {
     ...service.command,
     account: service.account,
@@ -70,14 +63,8 @@ async function unitCaller(
 }
 
 /** A unit as systemd has loaded it, or an init script. `program` is the first word of its command. */
-export async function loadedCaller(
-  name: string,
-  program: string,
-  survey: Survey,
-  route: HostRoute,
-  signal: AbortSignal,
-): Promise<Caller | Obstacle> {
-  const service = await queryService(name, survey, route, signal)
+export async function loadedCaller(name: string, program: string, host: SurveyedHost): Promise<Caller | Obstacle> {
+  const service = await queryService(name, host)
   if (isObstacle(service)) return service
   return {
     ...service.command,

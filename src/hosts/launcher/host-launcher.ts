@@ -7,13 +7,13 @@ import { posix } from 'node:path'
 import type { HostRoute } from '../supervisor/command.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Caller, callerOf } from './caller.ts'
-import type { Carrier, FlagFile, FlagLauncher } from './launcher.ts'
-import { isObstacle, NO_EDITS, type Obstacle } from './launcher.ts'
+import { type Carrier, type FlagFile, type FlagLauncher, isObstacle, NO_EDITS, type Obstacle } from './launcher.ts'
 import { type LauncherHost, MAIN_CLASS, type Program, traceLauncher, tryJava } from './launcher-trace.ts'
 import { readText } from './read-text.ts'
 import { otherReaders } from './readers.ts'
 import { resolveOwnLinks } from './resolve-links.ts'
 import { assignsVariable, commandCarriers, expandedCommand, extendsVariable, type UnitFiles } from './service.ts'
+import type { SurveyedHost } from './service-facts.ts'
 import { appendToShell } from './text.ts'
 
 /** The files of Debian's package that take new flags. */
@@ -27,14 +27,15 @@ export async function hostLauncher(
   route: HostRoute,
   signal: AbortSignal,
 ): Promise<FlagLauncher | Obstacle> {
-  const caller = await callerOf(survey, route, signal)
+  const surveyedHost = { survey, route, signal }
+  const caller = await callerOf(surveyedHost)
   if (isObstacle(caller)) return caller
-  const program = await programOf(caller, survey, route, signal)
+  const program = await programOf(caller, surveyedHost)
   if (program === undefined) {
     return 'neither zkServer.sh nor zookeeper-server-start was found. Set the flags where Java is called'
   }
 
-  const host: LauncherHost = { program, caller, survey, route, signal }
+  const host: LauncherHost = { ...surveyedHost, program, caller }
   const { command, sourced } = await traceLauncher(host, NO_EDITS)
   if (command === undefined) {
     return `${program.path} does not show its Java command when uid ${caller.account[0]} runs it`
@@ -72,38 +73,26 @@ export async function hostLauncher(
 }
 
 /** A file that something outside the ensemble reads too is not the server's own. */
-async function withOtherReaders(
-  files: readonly FlagFile[],
-  { survey, route, signal }: LauncherHost,
-): Promise<readonly FlagFile[]> {
+async function withOtherReaders(files: readonly FlagFile[], host: SurveyedHost): Promise<readonly FlagFile[]> {
   const ownPaths = files.filter(({ isOwn }) => isOwn).map(({ path }) => path)
-  const readers = await otherReaders(ownPaths, survey, route, signal)
+  const readers = await otherReaders(ownPaths, host)
   return files.map((file) => {
     const otherReader = readers.get(file.path)
     return otherReader === undefined ? file : { ...file, isOwn: false, otherReader }
   })
 }
 
-async function programOf(
-  caller: Caller,
-  survey: Survey,
-  route: HostRoute,
-  signal: AbortSignal,
-): Promise<Program | undefined> {
+async function programOf(caller: Caller, host: SurveyedHost): Promise<Program | undefined> {
   const { unit } = caller
   if (unit !== undefined && MAIN_CLASS.test(expandedCommand(unit, NO_EDITS, caller.environment(NO_EDITS)))) {
     return { kind: 'java', path: unit.name }
   }
-  return (await debianProgram(caller, route, signal)) ?? caller.launcher ?? survey.installation!.launcher
+  return (await debianProgram(caller, host)) ?? caller.launcher ?? host.survey.installation!.launcher
 }
 
 /** Undefined unless the caller is the init script of Debian's package, which calls Java itself. */
-export async function debianProgram(
-  { initScript }: Caller,
-  route: HostRoute,
-  signal: AbortSignal,
-): Promise<Program | undefined> {
-  const script = initScript === undefined ? null : await readText(route, initScript, signal)
+export async function debianProgram({ initScript }: Caller, host: SurveyedHost): Promise<Program | undefined> {
+  const script = initScript === undefined ? null : await readText(host.route, initScript, host.signal)
   const isDebians = script?.includes('$JAVA_OPTS') && script.includes('. /etc/zookeeper/conf/environment')
   return isDebians ? { kind: 'debian', path: initScript! } : undefined
 }

@@ -6,14 +6,13 @@
 import { posix } from 'node:path'
 import { packagedScript } from '../../net/remote/script.ts'
 import { call } from '../../support/shell-words.ts'
-import type { HostRoute } from '../supervisor/command.ts'
 import { askHost } from '../supervisor/host.ts'
 import { withEnvironment } from '../survey/flags.ts'
 import type { Survey } from '../survey/model.ts'
 import type { Caller } from './caller.ts'
 import type { JavaCommand, Texts } from './launcher.ts'
 import { expandedCommand, type Variables } from './service.ts'
-import { parseVariables } from './service-facts.ts'
+import { parseVariables, type SurveyedHost } from './service-facts.ts'
 
 /** `java` is a unit that calls Java itself, and `debian` the init script of Debian's package. */
 export interface Program {
@@ -21,12 +20,9 @@ export interface Program {
   readonly path: string
 }
 
-export interface LauncherHost {
+export interface LauncherHost extends SurveyedHost {
   readonly program: Program
   readonly caller: Caller
-  readonly survey: Survey
-  readonly route: HostRoute
-  readonly signal: AbortSignal
 }
 
 interface LauncherTrace {

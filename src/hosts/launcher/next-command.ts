@@ -19,7 +19,7 @@ import { harmlessFlags } from './java-trial.ts'
 import { isObstacle, type JavaCommand, NO_EDITS, type Obstacle } from './launcher.ts'
 import { commandIn, type LauncherHost, needsRoot, type Program, traceLauncher, tryJava } from './launcher-trace.ts'
 import type { Variables } from './service.ts'
-import type { Account } from './service-facts.ts'
+import type { Account, SurveyedHost } from './service-facts.ts'
 
 export interface NextCommand {
   readonly kind: Program['kind']
@@ -61,7 +61,7 @@ export async function nextCommandOf(
   const hasOpaqueFile = survey.launchers.some(({ status, content }) => status !== 'read' || READS_ACTION.test(content))
   const hasOpaqueInput = caller.hasUnreadVariables === true || command.flags.some((flag) => flag.startsWith('@'))
   const environment = caller.environment(NO_EDITS)
-  const { exists, ...java } = await examineJava(command.java, environment, survey, subject, signal)
+  const { exists, ...java } = await examineJava(command.java, environment, host)
   const asksJava = exists && (survey.inputs?.changed.length ?? 0) > 0
   return {
     ...java,
@@ -91,26 +91,26 @@ async function nextCaller(survey: Survey, subject: Subject, signal: AbortSignal)
   const service = choice.kind === 'init' ? choice.script : unit?.name
   if (service !== undefined) {
     const serviceProgram = unit?.command[0] ?? service
-    const caller = await loadedCaller(service, serviceProgram, survey, subject, signal)
+    const caller = await loadedCaller(service, serviceProgram, { survey, route: subject, signal })
     return isObstacle(caller) ? undefined : { ...caller, serviceProgram }
   }
   const { launcher } = installation
   if (launcher?.origin !== 'process') return undefined
-  const caller = await shellCaller(survey, subject, signal)
+  const caller = await shellCaller({ survey, route: subject, signal })
   return isObstacle(caller) ? undefined : { ...caller, launcher }
 }
 
 async function trace(
   host: Omit<LauncherHost, 'program'>,
 ): Promise<{ readonly host: LauncherHost; readonly command: JavaCommand } | undefined> {
-  const { caller, survey, route, signal } = host
+  const { caller, survey } = host
   if (caller.javaLine !== undefined) {
     const command = commandIn([caller.javaLine], caller.environment(NO_EDITS))
     const isRoot = caller.account[0] === '0'
     const tester = isRoot ? { ...caller, account: NOBODY } : caller
     return command && { host: { ...host, caller: tester, program: { kind: 'java', path: command.java } }, command }
   }
-  const program = (await debianProgram(caller, route, signal)) ?? caller.launcher
+  const program = (await debianProgram(caller, host)) ?? caller.launcher
   if (program === undefined || needsRoot(program, survey)) return undefined
   const account = caller.account[0] === '0' ? await accountForRoot(program, host) : caller.account
   if (account === undefined) return undefined
@@ -155,20 +155,15 @@ interface NextJava extends Pick<NextCommand, 'unpredictedNames' | 'javaVersion'>
 }
 
 /** Some sites put a script in the place of Java, which adds flags of its own. */
-async function examineJava(
-  java: string,
-  { PATH: path }: Variables,
-  { flags }: Survey,
-  subject: Subject,
-  signal: AbortSignal,
-): Promise<NextJava> {
+async function examineJava(java: string, { PATH: path }: Variables, host: SurveyedHost): Promise<NextJava> {
+  const { flags } = host.survey
   const lines = [
     `file=$(${path === undefined ? '' : `PATH=${call(path)}; `}${call('command', '-v', java)})`,
     'section file "$file"; bin=$(dirname "$(readlink -f "$file")")',
     'section version; grep -h ^JAVA_VERSION= "$bin/../release" "$bin/../../release"',
     'section script; [ ! -f "$file" ] || [ "$(head -c 2 "$file")" != "#!" ] || head -c 65536 "$file" | grep -v "^[[:space:]]*#"',
   ]
-  const output = await askHost(subject, lines, { signal })
+  const output = await askHost(host.route, lines, { signal: host.signal })
   const script = output.text('script') ?? ''
   return {
     exists: Boolean(output.detail('file')),

@@ -14,23 +14,18 @@ import { HOST, InstallationRecord } from '../../datadir/installation/record.ts'
 import { installationLibrary } from '../../datadir/installation/script.ts'
 import { packagedScript } from '../../net/remote/script.ts'
 import { call } from '../../support/shell-words.ts'
-import type { HostRoute } from '../supervisor/command.ts'
 import { askHost } from '../supervisor/host.ts'
-import type { Survey } from '../survey/model.ts'
+import type { SurveyedHost } from './service-facts.ts'
 
 const SELF = 'self'
 
 /** Names a reader outside the server's ensemble for each path that has one. Throws the failures of `exec`. */
-export async function otherReaders(
-  paths: readonly string[],
-  { files, process, installation }: Survey,
-  route: HostRoute,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, string>> {
+export async function otherReaders(paths: readonly string[], host: SurveyedHost): Promise<ReadonlyMap<string, string>> {
+  const { files, process, installation } = host.survey
   // These functions need the file name patterns that service.sh turns off.
   const library = ['set +f', installationLibrary(), packagedScript('readers')]
   const query = `section readers; ${call('list_readers', files.config!.path, ...paths)}`
-  const output = await askHost(route, [...library, query], { signal })
+  const output = await askHost(host.route, [...library, query], { signal: host.signal })
   const { units, initScript } = installation!
   const ownNames = [`/proc/${process?.pid}`, initScript ?? SELF, ...units.map(({ name }) => name)]
   return foreignReaders(output.text('readers') ?? '', ownNames)

@@ -14,6 +14,13 @@ import type { Survey } from '../survey/model.ts'
 import type { Obstacle } from './launcher.ts'
 import type { Variables } from './service.ts'
 
+/** A member's host, with its survey and the way to run scripts on it. */
+export interface SurveyedHost {
+  readonly survey: Survey
+  readonly route: HostRoute
+  readonly signal: AbortSignal
+}
+
 /** The uid, the gid, and the groups with commas between them. */
 export type Account = readonly [uid: string, gid: string, groups: string]
 
@@ -40,12 +47,8 @@ interface ServiceFacts {
 }
 
 /** `name` is that of a unit or an init script. Throws the failures of `exec`. */
-export async function queryService(
-  name: string,
-  survey: Survey,
-  route: HostRoute,
-  signal: AbortSignal,
-): Promise<ServiceFacts | Obstacle> {
+export async function queryService(name: string, host: SurveyedHost): Promise<ServiceFacts | Obstacle> {
+  const { survey, route, signal } = host
   const output = await askHost(route, serviceScript(name, survey), { signal })
   const account = accountOf(output, survey)
   if (account === undefined) return `the user of ${name} is unknown`

@@ -50,7 +50,6 @@ function unexpandedCommand({ name, files }: UnitFiles, edits: Texts): string {
 /** An escaped dollar sign, or a variable with or without braces. */
 const REFERENCE = /\$\$|\$(\w+)|\$\{(\w+)\}/g
 
-/** The unit's command with its variables expanded. */
 export function expandedCommand(unit: UnitFiles, edits: Texts, variables: Variables): string {
   return withVariables(unexpandedCommand(unit, edits), variables)
 }

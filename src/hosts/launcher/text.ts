@@ -60,7 +60,6 @@ export function occurrencesIn(text: string, wanted: WantedFlags): readonly numbe
   return occurrences
 }
 
-/** Whether the text sets a flag of this name. */
 export const mentions = (text: string, name: string): boolean => replaceFlags(text, { [name]: null }) !== text
 
 /** Escapes text for use between double quotes in a file of this syntax. */

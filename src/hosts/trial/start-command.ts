@@ -68,7 +68,7 @@ async function serviceStart(
 ): Promise<StartCommand | Obstacle> {
   const [name, unit] = typeof unitOrScript === 'string' ? [unitOrScript] : [unitOrScript.name, unitOrScript]
   const [service, output] = await Promise.all([
-    queryService(name, survey, subject, signal),
+    queryService(name, { survey, route: subject, signal }),
     askHost(subject, unit === undefined ? [':'] : unitQuestions(unit), { signal }),
   ])
   if (isObstacle(service)) return service
