@@ -81,16 +81,11 @@ export const followsEnvironment = (facts: string): boolean => factOf(facts, 'ima
 const MANAGED_HEADER =
   /^\s*#.*?\b(?:(ansible|puppet|chef|salt)[ -]managed|(?:managed|generated|maintained) (?:by|with|via) (ansible|puppet|chef|salt(?:stack)?|cfengine))\b/im
 
-/** The configuration management that a comment in a file names, such as Ansible. */
-function managerOf(text: string): string | undefined {
-  const [, before, tool = before] = MANAGED_HEADER.exec(text) ?? []
-  return tool === undefined ? undefined : capitalized(tool)
-}
-
 /** Continues a sentence whose subject is the file. Undefined unless a comment in it names its manager. */
 export function whyManaged(text: string): string | undefined {
-  const tool = managerOf(text)
-  if (tool === undefined) return undefined
+  const [, before, name = before] = MANAGED_HEADER.exec(text) ?? []
+  if (name === undefined) return undefined
+  const tool = capitalized(name)
   return `is managed by ${tool}, according to a comment in it, so the next run of ${tool} would revert the change. Make the change there`
 }
 

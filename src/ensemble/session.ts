@@ -168,7 +168,6 @@ export async function authOf({ auth }: Target, prompt: SecretPrompt): Promise<Se
   return { scheme: auth.scheme, credentials: `${auth.user}:${await passwordOf(auth, prompt)}` }
 }
 
-/** Prefixes a path with the chroot of the connect string. */
 export function prefixChroot(chroot: string | null, path: string): string {
   if (chroot === null) return path
   return path === '/' ? chroot : `${chroot}${path}`

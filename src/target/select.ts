@@ -5,7 +5,6 @@ import type { Environment, LiveOptions } from '../config/inventory/target.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { type HostAddress, isHostAddress, parseHostAddress } from '../support/host-address.ts'
 
-/** The selected source of the target. */
 export type TargetSelection =
   | { readonly kind: 'connect'; readonly connect: Connect }
   | { readonly kind: 'config'; readonly file: string }

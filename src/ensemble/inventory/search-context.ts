@@ -1,6 +1,5 @@
 import { homeDirectory } from '../../support/user.ts'
 
-/** The directories and environment in which the user's files are searched for. */
 export interface SearchContext {
   /** The directory in which the search starts. */
   readonly directory: string

@@ -69,9 +69,7 @@ function versionListing(directory: Directory | undefined): DirectoryListing | un
   return { path: posix.join(directory.path, 'version-2'), state: 'there', names }
 }
 
-export const UNKNOWN_USER = SETUP_GAPS.noUser
-
-const GAPS = { permission: UNKNOWN_USER, files: NOT_LISTED, space: 'the free space is not reported' } as const
+const GAPS = { permission: SETUP_GAPS.noUser, files: NOT_LISTED, space: 'the free space is not reported' } as const
 
 export const gapsOf = ({ unknowns }: AccessVerdict): readonly CheckItem[] =>
   unknowns.map(({ path, fact }) => ({ subject: path, gap: GAPS[fact] }))

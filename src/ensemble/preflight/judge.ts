@@ -7,6 +7,7 @@ import type { Survey } from '../../hosts/survey/model.ts'
 import { isUnknownStart, type NextStart, nextStartOf, type UnknownStart } from '../../hosts/survey/next-start.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
+import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import type { CommandTarget } from '../member-command.ts'
 import { seesOwnFiles } from '../stop/directories.ts'
 import type { Loaded } from '../stop/simulation.ts'
@@ -23,7 +24,7 @@ import {
 } from './answer.ts'
 import { configDirectoryCommand } from './config-directory.ts'
 import { judgeConfig } from './config-parser.ts'
-import { type DataEvidence, hasData, roleOf, UNKNOWN_USER } from './data.ts'
+import { type DataEvidence, hasData, roleOf } from './data.ts'
 import { judgeDataDirectory } from './data-directory.ts'
 import { judgeDataFiles } from './data-files.ts'
 import { judgeDisks } from './disks.ts'
@@ -217,7 +218,7 @@ function judgeConfigDirectory(id: number, next: NextStart): Outcome {
   const { survey, config } = next
   const { configDir } = survey
   if (configDir?.writable.answer !== 'no') {
-    const item = checkItem(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', UNKNOWN_USER)
+    const item = checkItem(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', SETUP_GAPS.noUser)
     return passIfExamined([item])
   }
   const problem = `server ${id} cannot store the membership in ${configDir.path}: ${configDir.writable.why}`

@@ -120,10 +120,7 @@ function nothingMatches(member: ObservedMember, command: ReadingCommand, pattern
     command === 'conf'
       ? `Servers report only some settings. To read zoo.cfg, pass --connect ${address} to "zkops config get".`
       : 'Run the command without a pattern to see all lines.'
-  return findingFactory(METRICS_FINDINGS)('metrics.not-reported', 'warning', message, {
-    member: memberKey(member),
-    remedy,
-  })
+  return metricsFinding('metrics.not-reported', 'warning', message, { member: memberKey(member), remedy })
 }
 
 function selectMembers(
@@ -169,7 +166,7 @@ function commandReport(reply: Reply, command: ReadingCommand, matches: NameFilte
   const response = text?.split(AFTER_NEWLINE).filter(matches).join('') ?? null
   return {
     entry: { ...describeMember(reply), response },
-    findings: unreported.map((gap) => notReported(member, gap, { hasSrvrMetrics: false })),
+    findings: unreported.map((gap) => notReported(member, gap)),
   }
 }
 
@@ -208,22 +205,12 @@ function srvrEntries({ member: { answer }, srvr }: Reply): ReadonlyMap<string, n
   return entries
 }
 
-function notReported(
-  member: ObservedMember,
-  gap: Unreported,
-  { hasSrvrMetrics }: { hasSrvrMetrics: boolean },
-): Finding {
+function notReported(member: ObservedMember, gap: Unreported, { hasSrvrMetrics = false } = {}): Finding {
   const effect = hasSrvrMetrics ? 'only the metrics of srvr are available' : 'no response is available'
   const details = { member: memberKey(member), remedy: unreportedRemedy(gap) }
-  return findingFactory(METRICS_FINDINGS)(
-    'metrics.not-reported',
-    hasSrvrMetrics ? 'info' : 'warning',
-    `${effect}: ${gap.why}`,
-    details,
-  )
+  return metricsFinding('metrics.not-reported', hasSrvrMetrics ? 'info' : 'warning', `${effect}: ${gap.why}`, details)
 }
 
-/** The `zkops explain` entries. */
 export const METRICS_FINDINGS = {
   'metrics.not-reported': {
     summary: 'A member does not report all its metrics, or does not answer a four-letter command.',
@@ -234,3 +221,5 @@ export const METRICS_FINDINGS = {
     source: 'FourLetterCommands, Commands',
   },
 } satisfies FindingCatalogue
+
+const metricsFinding = findingFactory(METRICS_FINDINGS)

@@ -65,7 +65,6 @@ function notReported(member: ObservedMember): Finding {
   return findingFactory(PIPELINE_FINDINGS)('pipeline.not-told', 'warning', message, { member: memberKey(member) })
 }
 
-/** The `zkops explain` entries. */
 export const PIPELINE_FINDINGS = {
   'pipeline.not-told': {
     summary: 'A member does not report its request pipeline timings.',

@@ -24,7 +24,7 @@ export async function awaitWhole(live: FoundTarget, waitMs: number, signal: Abor
 /** What keeps the ensemble from being whole. Pure. */
 export function missingOf(overview: Overview): readonly string[] {
   const { members, quorum, moreVoters } = overview
-  if (isStandalone(overview) && members.length === 1 && stateOf(members[0]!) === 'standalone') return []
+  if (isStandalone(overview)) return []
 
   const leaders = members.filter((member) => stateOf(member) === 'leading')
   const unready = members.filter((member) => !isInQuorum(member) || !isSynced(member))

@@ -66,15 +66,19 @@ export const unsavableReconfig = (change: Change, checks: readonly PreCheck[] = 
   save: () => Promise.reject(new ZkopsError('usage', 'this plan cannot be saved')),
 })
 
+/** A change that is refused before it has a plan. */
+function unplanned(kind: string, seen: EnsembleObservation, why: Refusal, checks?: PreCheck[]): PreparedReconfig {
+  const plan = emptyPlan(kind, { ensemble: seen.name }, NOTHING_TO_UNDO)
+  return unsavableReconfig(refusedChange(plan, why, seen.findings), checks)
+}
+
 /** Throws `usage`, `input.*`, `server.*`. */
 export async function prepareReconfig(options: ReconfigOptions, context: LiveContext): Promise<PreparedReconfig> {
   const seen = await observeForChange(options.live, context)
   const lacksReconfig = seen.access.committed === null || checkAuthorization(seen).code === 'refused.reconfig-disabled'
   const chartRefusal = lacksReconfig ? await findChartRefusal(seen.target, context.signal) : null
-  if (chartRefusal === null)
-    return (runsOnEngine(seen.target) ? planForContainers : planReconfig)(seen, options, context)
-  const plan = emptyPlan(`reconfig ${options.request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
-  return unsavableReconfig(refusedChange(plan, chartRefusal, seen.findings))
+  if (chartRefusal !== null) return unplanned(`reconfig ${options.request.kind}`, seen, chartRefusal)
+  return (runsOnEngine(seen.target) ? planForContainers : planReconfig)(seen, options, context)
 }
 
 /** The refusals that the steps before a change of containers remove. */
@@ -87,11 +91,10 @@ async function planForContainers(
   context: LiveContext,
 ): Promise<PreparedReconfig> {
   const { request, install } = options
-  const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
   const prepared =
     install === undefined
       ? await planReconfig(seen, options, context)
-      : unsavableReconfig(refusedChange(plan, containerRefusal(false), seen.findings))
+      : unplanned(`reconfig ${request.kind}`, seen, containerRefusal(false))
   const { committed } = seen.access
   if (committed === null || !UNPREPARED.includes(prepared.change.refused?.code ?? '')) return prepared
 
@@ -138,11 +141,8 @@ async function planReconfig(
   const needsNewServer = options.install !== undefined || unknownId !== undefined
   if (authorization.code === 'refused.reconfig-disabled' && needsNewServer) {
     // Enabling reconfig comes before setting up the new server, so it is reported first.
-    const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, NOTHING_TO_UNDO)
-    return withSteps(
-      unsavableReconfig(refusedChange(plan, firstRefusalIn([authorization])!, seen.findings), [authorization]),
-      await listMissingSteps(),
-    )
+    const refused = unplanned(`reconfig ${request.kind}`, seen, firstRefusalIn([authorization])!, [authorization])
+    return withSteps(refused, await listMissingSteps())
   }
   if (unknownId !== undefined) throw unknownAddressError(unknownId, await listMissingSteps())
 
@@ -266,15 +266,13 @@ export async function refuseIfUnfinished({ target, sessions }: EnsembleObservati
   return journal === undefined ? null : unfinishedRefusal(journal)
 }
 
-/** The refusal for servers that have no dynamic configuration. */
 export function noDynamicConfigRefusal(kind: string, seen: EnsembleObservation): PreparedReconfig {
-  const { name, overview, findings, target } = seen
-  const plan = emptyPlan(kind, { ensemble: name }, NOTHING_TO_UNDO)
+  const { name, overview, target } = seen
   const versions = overview.members.flatMap(({ answer }) => answer?.version ?? [])
   const oldVersion = versions.find((version) => version.startsWith('3.4.'))
   const why =
     oldVersion === undefined
       ? `${name} is a standalone server or has no dynamic configuration. Reconfig needs a server.N entry, reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest). To set what is missing, run "${enableCommand(target)}"`
       : `${name} runs ${oldVersion}, and reconfig needs 3.5.5 or later. Upgrade, or edit the server lists and run zkops roll restart: see "zkops help add-a-member"`
-  return unsavableReconfig(refusedChange(plan, refusal('not-kept', why), findings))
+  return unplanned(kind, seen, refusal('not-kept', why))
 }

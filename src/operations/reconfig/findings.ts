@@ -1,7 +1,6 @@
 import { GET_HOSTS } from '../../support/advice.ts'
 import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 
-/** Findings about the members' configurations. */
 export const RECONFIG_FINDINGS = {
   'reconfig.members-differ': {
     summary: 'A member does not have the newest configuration.',

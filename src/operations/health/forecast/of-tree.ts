@@ -10,7 +10,6 @@ import { type Trend, trendOf } from './trend.ts'
 /** The inputs of the possible forecasts (`given`), and the reasons for skipping the others (`unseen`). */
 type TreeForecasts = Pick<ForecastInputs, 'given' | 'unseen'>
 
-/** The data tree as one member reports it. */
 interface ReportedTree {
   readonly member: ObservedMember
   readonly size: TreeSize

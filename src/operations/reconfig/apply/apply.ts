@@ -116,15 +116,12 @@ async function runSteps(work: ReconfigWork, steps: readonly MembershipStep[], ru
   })
 
   const doneNumbers = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
-  const {
-    open: stopsLeft,
-    verified: stopChecks,
-    stopped,
-  } = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done: doneNumbers, signal })
+  const stops = await stopRemoved(ofKind(steps, 'stop'), postChecks, { seen, run, done: doneNumbers, signal })
   const lockChecks = lock.session === null ? [NO_LOCK_CHECK] : []
-  const checks = [...lockChecks, ...postChecks, ...stopChecks]
+  const checks = [...lockChecks, ...postChecks, ...stops.verified]
   const result = { verified: checks, journal: journal.file, undo: work.draft.undo }
   const recordSteps = ofKind(steps, 'record')
+  const { open: stopsLeft, stopped } = stops
   // `stopped` means that the change halted while stopping the removed servers, so the journal stays open.
   if (stopped !== undefined) return { stepsDone: steps.length - stopsLeft - recordSteps.length, ...result, stopped }
   await runPhases(recordSteps, work, run)

@@ -25,7 +25,6 @@ import { inconclusive, probeReconfigEnabled, probeWriteAccess, type Sessions } f
 import { addressFromEntry } from './locate.ts'
 import { configOf, type MemberConfig } from './member-configs.ts'
 
-/** The committed configuration. */
 export interface CommittedConfig {
   readonly version: bigint
   readonly membership: ParsedMembership

@@ -35,7 +35,6 @@ function quorumAddresses({ lines }: ParsedMembership, id: number): string | unde
   return addresses?.sort().join()
 }
 
-/** Checks each membership on the path. */
 export function refusedPath(path: Path, currentState: CurrentState, accept: Accepted): Refusal | undefined {
   const { membership } = currentState
   const initialVoterCount = votersOf(membership).length
