@@ -6,7 +6,6 @@
 
 import { type CompressedLoss, snappySalvage } from '../formats/compression/snappy-salvage.ts'
 import { FormatError } from '../formats/errors.ts'
-import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
 import { type ByteSource, openAt, openSource } from '../io/byte-source.ts'
 import type { Compression } from '../io/decompress.ts'
 import { gunzipUntilError } from '../io/gzip-reader.ts'
@@ -75,9 +74,9 @@ async function actualCompression(source: ByteSource, namedCompression: Compressi
 }
 
 async function readsSnapshotMagic(read: Read): Promise<boolean> {
-  const magic = new Uint8Array(4)
+  const magic = Buffer.alloc(SNAPSHOT_START.length)
   await readFully(read, magic)
-  return new DataView(magic.buffer).getInt32(0) === SNAPSHOT_MAGIC
+  return magic.equals(SNAPSHOT_START)
 }
 
 /** Wraps `read` so that a decompression error is added to `damages`, and then looks like the end of the file. */

@@ -166,7 +166,7 @@ class HistoryScan {
 
   /** Applies one record, and appends those of its events that are within the window and the limit. */
   private appendEvents(events: HistoryEvent[], batch: HistoryBatch, row: number): void {
-    if (this.eventCount >= this.limit) this.znodes.stopCopyingValues()
+    if (this.eventCount >= this.limit) this.znodes.copiesValues = false
     const location = { file: batch.log.file, offset: recordOffset(batch, row) }
     for (const event of this.znodes.apply(txnAt(batch, row), location)) {
       if (!this.isInWindow(event.zxid, event.timeMs)) continue
@@ -187,7 +187,7 @@ function completenessFindings(path: string, unlistedSessions: number, znodes: Wa
       makeFinding('story.unlisted-ephemerals', 'info', message, { path, evidence: { sessions: unlistedSessions } }),
     )
   }
-  const regression = znodes.versionRegression()
+  const regression = znodes.firstRegression
   if (regression !== null) {
     const message = `the version goes back from ${regression.from} to ${regression.to}: the preceding changes were discarded`
     findings.push(

@@ -5,7 +5,7 @@ import { type Finding, makeFinding } from '../../support/finding.ts'
 import { gapWarning } from '../read/order-findings.ts'
 import type { LogBatch } from '../read/read-logs.ts'
 import { WORDS_PER_RECORD } from '../read/record-table.ts'
-import { type Gap, type OrderCheck, orderCheck } from '../read/zxid-order.ts'
+import { type Gap, OrderCheck } from '../read/zxid-order.ts'
 import type { HistoryBatch, HistoryRange } from './read-history.ts'
 
 export class RecordSequence {
@@ -16,7 +16,7 @@ export class RecordSequence {
   private repeatedRecords = 0
 
   constructor(snapshots: readonly bigint[]) {
-    this.order = orderCheck(snapshots)
+    this.order = new OrderCheck(snapshots)
   }
 
   /** Returns the records that were not read before, or undefined if there are none. Modifies the batch's table. */

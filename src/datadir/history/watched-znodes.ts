@@ -51,9 +51,12 @@ export class WatchedZnodes {
   private readonly options: WatchOptions
   private readonly states: ZnodeStates
   private readonly internAcl = aclPool()
-  private copiesValues = true
+
+  /** Cleared by a caller that only counts the remaining events. Their values are then missing, and the rest is exact. */
+  copiesValues = true
   private hasSeenCreateOrDelete = false
-  private firstRegression: VersionRegression | null = null
+  /** The first version that did not increase. */
+  firstRegression: VersionRegression | null = null
 
   constructor(options: WatchOptions) {
     this.options = options
@@ -79,16 +82,6 @@ export class WatchedZnodes {
       events.push(eventOf(change, op.type, header, location, withParent))
     }
     return events
-  }
-
-  /** For a caller that only counts the remaining events. Their values are then missing, and everything else is exact. */
-  stopCopyingValues(): void {
-    this.copiesValues = false
-  }
-
-  /** The first version that did not increase. */
-  versionRegression(): VersionRegression | null {
-    return this.firstRegression
   }
 
   /** Records a gap in the logs at the current position. */

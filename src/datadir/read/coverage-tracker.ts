@@ -6,7 +6,7 @@ import type { Finding } from '../../support/finding.ts'
 import { coverageText, extendSpan, type LogSpan } from './log-coverage.ts'
 import { gapWarning } from './order-findings.ts'
 import { copyRecord, type LogBatch, type LogDone } from './read-logs.ts'
-import { type Gap, type OrderCheck, orderCheck } from './zxid-order.ts'
+import { type Gap, OrderCheck } from './zxid-order.ts'
 
 export interface CoverageTracker {
   /**
@@ -63,7 +63,7 @@ class GapWatcher {
 
   constructor(filter: TxnFilter, snapshots: readonly bigint[]) {
     this.filter = filter
-    this.order = orderCheck(snapshots)
+    this.order = new OrderCheck(snapshots)
   }
 
   add(batch: LogBatch): void {

@@ -18,7 +18,7 @@ import { statSync } from 'node:fs'
 import { isIntactSnapshot, snapshotEndFindings } from '../../formats/snapshot/end-findings.ts'
 import { nodeIndex, pathAt } from '../../formats/snapshot/node.ts'
 import { type MisplacedNode, NodeChecks } from '../../formats/snapshot/node-checks.ts'
-import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
+import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { serverVerdict } from '../../formats/snapshot/server.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { DIGEST_VERSION } from '../../formats/txnlog/ops.ts'
@@ -28,6 +28,7 @@ import { maxOf } from '../../support/bigint.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
+import type { LoadedSnapshot } from '../../tree/load.ts'
 import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import type { SnapshotFile } from '../data-files.ts'
 import type { TreeProof } from './open-tree.ts'
@@ -140,7 +141,7 @@ function judgeScan(scan: SnapshotScan, options: ExamineOptions): VerifySnapshotR
     verdict,
     file,
     compression,
-    format: formatOf(end),
+    format: formatOf(end.trailer),
     dbId: end.header?.dbId ?? null,
     nodes: end.nodes,
     sessions: end.sessions,
@@ -179,9 +180,9 @@ function structureFindings({ snapshot, done, checks, orphans, fuzzy }: SnapshotS
   ]
 }
 
-function formatOf({ trailer }: SnapshotEnd): VerifySnapshotResult['format'] {
-  if (trailer?.lastZxid != null) return '3.9'
-  return trailer?.digest ? '3.6' : '3.4'
+export function formatOf(blocks: Pick<LoadedSnapshot, 'digest' | 'lastZxid'> | null): VerifySnapshotResult['format'] {
+  if (blocks?.lastZxid != null) return '3.9'
+  return blocks?.digest ? '3.6' : '3.4'
 }
 
 /** The offset of a parent that has not been found, which sorts after every node. */

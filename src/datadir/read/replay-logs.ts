@@ -12,7 +12,7 @@ import { judgedInChain } from '../startup/replaced-damage.ts'
 import { type LogBatch, readLogFiles } from './read-logs.ts'
 import type { Restored, RestoreOptions } from './restore.ts'
 import { type RestorePoint, recordsUpTo } from './restore-point.ts'
-import { type OrderCheck, orderCheck } from './zxid-order.ts'
+import { OrderCheck } from './zxid-order.ts'
 
 export type Replayed = Pick<Restored, 'logs' | 'used' | 'sources' | 'proof' | 'findings' | 'stopped' | 'nextZxid'>
 
@@ -63,7 +63,7 @@ class LogReplay {
     this.logs = logs
     this.run = startReplay(tree, startZxid, snapshot?.digest ?? null)
     this.countIncluded = recordsUpTo(until)
-    this.order = orderCheck([startZxid])
+    this.order = new OrderCheck([startZxid])
   }
 
   /** Applies the records up to the restore point, and returns the zxid of the next one if the batch has it. */

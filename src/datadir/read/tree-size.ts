@@ -1,14 +1,14 @@
 /* Refuses a snapshot whose tree is too large, before gigabytes of memory are spent on loading it. */
+
 import { INT_BYTES } from '../../formats/jute/sizes.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
+import { SLASH } from '../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../formats/snapshot/scan.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { noProgress } from '../../support/progress.ts'
 import { MAX_TREE_BYTES, rowBytes, tableBytes, treeTooLarge } from '../../tree/capacity.ts'
 import { snapshotFile } from '../data-files.ts'
 import { readSnapshot } from './read-snapshot.ts'
-
-const SLASH = 0x2f
 
 /** Throws `input.too-large` if the znodes alone need more than `maxBytes`. Damage is left for the loader to report. */
 export async function checkTreeSize(file: string, signal: AbortSignal, maxBytes = MAX_TREE_BYTES): Promise<void> {

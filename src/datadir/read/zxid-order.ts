@@ -34,14 +34,10 @@ interface LoggedZxid {
 }
 
 /** Compares each zxid with the previous one, across files. `snapshots` lists the zxids of the available snapshots. */
-export function orderCheck(snapshots: readonly bigint[]): OrderCheck {
-  return new OrderCheck(snapshots)
-}
-
 export class OrderCheck {
   readonly gaps: Gap[] = []
+  gapsOmitted = 0
   private readonly snapshots: readonly bigint[]
-  private omittedGapCount = 0
   private fileFindings: Finding[] = []
   private omittedFindingCount = 0
   private hasReportedOtherDirectory = false
@@ -93,10 +89,6 @@ export class OrderCheck {
     return findings
   }
 
-  gapsOmitted(): number {
-    return this.omittedGapCount
-  }
-
   private reportIrregularStep(predecessor: LoggedZxid, zxid: bigint, batch: LogBatch, row: number): void {
     const finding =
       zxid > predecessor.zxid
@@ -120,7 +112,7 @@ export class OrderCheck {
     if (isContiguous && !expectedNormal) return undefined
 
     if (this.gaps.length < MAX_GAPS) this.gaps.push({ after: predecessor.zxid, before: zxid, expectedNormal })
-    else this.omittedGapCount++
+    else this.gapsOmitted++
     return expectedNormal ? undefined : missingTxnsFinding(reachedZxid, zxid, this.snapshots)
   }
 

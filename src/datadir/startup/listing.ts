@@ -26,6 +26,8 @@ export function listDirectory(path: string): DirectoryListing {
   return { path, state: 'there', names: attempt(() => namesIn(path)) ?? null }
 }
 
+export const isUnlistable = ({ state, names }: DirectoryListing): boolean => state === 'there' && names === null
+
 function namesIn(path: string): readonly string[] {
   const names: string[] = []
   using directory = opendirSync(path)

@@ -3,15 +3,13 @@
  * compressed logs, and treats a file that cannot be opened as having no records.
  */
 
-import { RECORD_OVERHEAD } from '../../formats/txnlog/ops.ts'
-import { type LogEnd, type RecordBatch, recordOffset, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
+import { type LogEnd, type RecordBatch, recordBytes, recordOffset, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { noProgress } from '../../support/progress.ts'
 import type { LogFile } from '../data-files.ts'
 import { logEnds } from '../log-ends.ts'
 import { decompressedBytes } from '../read/decompressed.ts'
-import { payloadLength } from '../read/record-table.ts'
 import { intactRecordsAfter } from './intact-records.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
 import type { Loss, ReachedIn } from './loss.ts'
@@ -57,7 +55,7 @@ export async function findUnreachedRecords(
       const offset = recordOffset(batch, i)
       firstRecord ??= { zxid, offset }
       lastZxid = zxid
-      endOffset = offset + RECORD_OVERHEAD + payloadLength(batch.table, i)
+      endOffset = offset + recordBytes(batch, i)
       recordCount++
     }
   }

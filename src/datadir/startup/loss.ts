@@ -13,7 +13,8 @@ import { hex64 } from '../../support/bigint.ts'
 import type { Count } from '../../support/json-types.ts'
 import { intactRecordsAfter } from './intact-records.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
-import { type DirectoryListing, snapshotFilesIn } from './listing.ts'
+import { type DirectoryListing, isUnlistable, snapshotFilesIn } from './listing.ts'
+import type { PickedSnapshot } from './pick-snapshot.ts'
 import type { Start } from './predict.ts'
 import type { ReadLog } from './replay-logs.ts'
 import { unappliedLosses } from './unapplied-losses.ts'
@@ -47,7 +48,7 @@ export async function lossesOf(start: Start, options: JudgeOptions): Promise<rea
   const isMissing = missingRangeCheck(start, reachedIn)
   const skippedRecords = (start.replayed?.logs ?? []).flatMap((log) => skippedRecordLosses(log, isMissing))
   const droppedRanges = [
-    ...distinctListings(listings).flatMap(unlistableDirectoryLosses),
+    ...distinctListings(listings).filter(isUnlistable).map(unlistableDirectoryLoss),
     ...skippedRecords,
     ...gapLosses(start, skippedRecords),
     ...(await unreadLogLosses(start, reachedIn, options)),
@@ -58,14 +59,13 @@ export async function lossesOf(start: Start, options: JudgeOptions): Promise<rea
 }
 
 /** The snapshots and the logs may share one directory. */
-function distinctListings({ snapshots, logs }: Start['listings']): readonly DirectoryListing[] {
+export function distinctListings({ snapshots, logs }: Start['listings']): readonly DirectoryListing[] {
   return logs.path === snapshots.path ? [snapshots] : [snapshots, logs]
 }
 
-function unlistableDirectoryLosses({ path, state, names }: DirectoryListing): readonly Loss[] {
-  if (state !== 'there' || names !== null) return []
+function unlistableDirectoryLoss({ path }: DirectoryListing): Loss {
   const why = 'the directory cannot be listed, so a server treats it as empty and overwrites its contents'
-  return [{ file: path, ...NO_LOCATION, records: null, firstZxid: null, lastZxid: null, silent: true, why }]
+  return { file: path, ...NO_LOCATION, records: null, firstZxid: null, lastZxid: null, silent: true, why }
 }
 
 const NO_LOCATION = { offset: null, bytes: null } as const
@@ -142,16 +142,21 @@ function span(first: bigint, last: bigint): Pick<Loss, 'records' | 'firstZxid' |
   return { records: sameEpoch ? Number(last - first) + 1 : null, firstZxid: first, lastZxid: last }
 }
 
+/** The zxid in the snapshot's trailer, if its name has a higher one. */
+export function zxidBelowName({ nameZxid, digest, lastZxid }: PickedSnapshot): bigint | undefined {
+  const trailerZxid = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
+  // A zxid such as 0x500000000 only marks a new epoch. No transaction has it, so an older trailer is right.
+  const isEpochStart = counterOf(nameZxid) === 0n
+  return trailerZxid !== null && trailerZxid < nameZxid && !isEpochStart ? trailerZxid : undefined
+}
+
 /** Reports the transactions that are skipped because the zxid in the snapshot's name is higher than in its trailer. */
 function misnamedSnapshotLosses({ picked }: Start): readonly Loss[] {
   const snapshot = picked?.snapshot
   if (!snapshot) return []
-  const { file, nameZxid, digest, lastZxid } = snapshot
-  const trailerZxid = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
-  if (trailerZxid === null || trailerZxid >= nameZxid) return []
-  // A zxid such as 0x500000000 only marks a new epoch. No transaction has it, so an older trailer implies no loss.
-  const isEpochStart = counterOf(nameZxid) === 0n
-  if (isEpochStart) return []
+  const { file, nameZxid } = snapshot
+  const trailerZxid = zxidBelowName(snapshot)
+  if (trailerZxid === undefined) return []
 
   const why = `the snapshot was taken at ${hex64(trailerZxid)}, but servers trust the zxid in its name and skip the transactions in between`
   return [{ file, ...NO_LOCATION, ...span(trailerZxid + 1n, nameZxid), silent: true, why }]

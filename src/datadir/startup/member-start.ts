@@ -4,7 +4,7 @@ import { releaseOf } from '../../config/release.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { hex64 } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { quoted } from '../../support/shell-words.ts'
+import { directoryArguments } from '../disk-full.ts'
 import type { ReadOptions } from '../read/read-logs.ts'
 import type { DataLocation } from '../resolve/input.ts'
 import { resolveLayout } from '../resolve/layout.ts'
@@ -46,7 +46,7 @@ export interface MemberFaults {
 export async function memberFaults(location: DataLocation, options: ReadOptions): Promise<MemberFaults> {
   const { directory, snapshots, logs } = location
   const { start, settings } = await predictMember(location, options)
-  const remedy = `Run: zkops data doctor ${quoted(directory)}${logs === snapshots ? '' : ` --log-dir ${quoted(logs)}`}`
+  const remedy = `Run: zkops data doctor ${directoryArguments(directory, snapshots, logs)}`
   const aclFindings = riskFindings(start, settings).filter(({ code }) => code === 'data.acl-undefined')
   const faults = aclFindings.slice(0, 1).map((finding): Finding => ({ ...finding, remedy }))
   if (start.refusal === null) return { start: faults.length === 0 ? 'serves' : 'breaks-znodes', faults }

@@ -3,36 +3,27 @@
  * in vain for the last slash.
  */
 
+import { SLASH } from '../../formats/snapshot/node.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import { type RecordBatch, recordOffset, zxidAt } from '../../formats/txnlog/scan.ts'
 import type { Text, TxnBody } from '../../formats/txnlog/types.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Tree } from '../../tree/tree.ts'
-import { recordIndex } from '../read/record-table.ts'
 import { dataFinding } from './findings.ts'
 import type { NamedLog } from './listing.ts'
 import type { Refusal } from './log-refusals.ts'
 import type { Start } from './predict.ts'
 import type { LoaderSettings } from './settings.ts'
 
-const SLASH = 0x2f
-
 /** Returns the refusal for the first such path in rows [row, end) of a batch. */
 export function pathRefusal(batch: RecordBatch, row: number, end: number, { file }: NamedLog): Refusal | undefined {
   for (let i = row; i < end; i++) {
-    const at = recordIndex(batch.table, i)
     const { header, body } = txnAt(batch, i)
     const exception = bodyException(body)
     if (exception === undefined) continue
-    return {
-      code: 'log.undecodable',
-      message: exception,
-      file,
-      offset: batch.base + at,
-      zxid: header.zxid,
-      after: header.zxid - 1n,
-    }
+    const { zxid } = header
+    return { code: 'log.undecodable', message: exception, file, offset: recordOffset(batch, i), zxid, after: zxid - 1n }
   }
   return undefined
 }

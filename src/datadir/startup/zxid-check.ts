@@ -8,6 +8,7 @@ import { recordIndex } from '../read/record-table.ts'
 import type { NamedLog } from './listing.ts'
 import { type Refusal, unknownType } from './log-refusals.ts'
 import type { LoaderSettings } from './settings.ts'
+import { subtractRanges } from './zxid-ranges.ts'
 
 /** The transactions [first, last] that are missing before a record. */
 export interface ZxidGap {
@@ -152,12 +153,9 @@ export class ZxidCheck {
     const { gaps } = this
     const gapIndex = gaps.findIndex(({ first, last }) => first <= zxid && zxid <= last)
     if (gapIndex === -1) return
-    const { first, last, ...rest } = gaps[gapIndex]!
-    const remaining = [
-      { first, last: zxid - 1n, ...rest },
-      { first: zxid + 1n, last, ...rest },
-    ]
-    gaps.splice(gapIndex, 1, ...remaining.filter((gap) => gap.first <= gap.last))
+    const gap = gaps[gapIndex]!
+    const remaining = subtractRanges(gap, [{ first: zxid, last: zxid }])
+    gaps.splice(gapIndex, 1, ...remaining.map((range) => ({ ...gap, ...range })))
   }
 }
 

@@ -9,7 +9,7 @@ import type { LoadedSnapshot } from '../../tree/load.ts'
 import type { SnapshotContent } from './tree-bytes.ts'
 
 /** The release line 3.N that introduced each feature. */
-const SINCE_MINOR = { containers: 5, configZnode: 5, compression: 6, digest: 6, lastZxid: 9 } as const
+export const SINCE_MINOR = { containers: 5, configZnode: 5, compression: 6, digest: 6, lastZxid: 9 } as const
 
 /** Selects the trailer blocks of the release line, or else keeps the source's, which reflect its writer's settings. */
 export function blocksOf(

@@ -2,7 +2,8 @@
 
 import { listLogs } from '../../datadir/data-files.ts'
 import { type LogBatch, openLogs, type ReadOptions } from '../../datadir/read/read-logs.ts'
-import { orderCheck } from '../../datadir/read/zxid-order.ts'
+import { recordIndex } from '../../datadir/read/record-table.ts'
+import { OrderCheck } from '../../datadir/read/zxid-order.ts'
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { FIELD, OP } from '../../formats/txnlog/ops.ts'
@@ -62,7 +63,7 @@ async function readDeletions(
 ): Promise<{ readonly logged: ReadonlyMap<string, bigint>; readonly unloggedTo: bigint }> {
   const logged = new Map<string, bigint>()
   const { snapshots } = await listLogs(location.snapshots)
-  const order = orderCheck(snapshots)
+  const order = new OrderCheck(snapshots)
   let firstZxid: bigint | undefined
   const logs = await openLogs({ ...options, logPaths: [location.logs] }).catch(ignoreCodes('input.no-logs'))
   for await (const part of logs?.read() ?? []) {
@@ -85,8 +86,7 @@ async function readDeletions(
 /** Records the zxid at which the batch deletes any of `paths`. */
 function recordDeletions(logged: Map<string, bigint>, batch: LogBatch, paths: ReadonlyMap<string, unknown>): void {
   for (let i = 0; i < batch.count; i++) {
-    // The table has two entries per record, of which the first is its offset.
-    const recordAt = batch.table[2 * i]!
+    const recordAt = recordIndex(batch.table, i)
     if (!DELETE_OPS.has(batch.view.getInt32(recordAt + FIELD.type))) continue
     const { header, body } = txnAt(batch, i)
     for (const write of appliedWrites(body)) {

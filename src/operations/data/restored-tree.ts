@@ -14,7 +14,7 @@ import { readAcl, readList } from '../../formats/wire/records.ts'
 import { follows } from '../../formats/zxid.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { hasError } from '../../support/finding.ts'
-import { statBytesOf } from '../../tree/kernel/tree-kernel.ts'
+import { NO_ROW, statBytesOf } from '../../tree/kernel/tree-kernel.ts'
 import { rowOf } from '../../tree/tree.ts'
 import type { ZnodeState } from '../../tree/verdict/znode-state.ts'
 import { aclFingerprint, isShared, withoutStat } from './fingerprints.ts'
@@ -24,9 +24,6 @@ type Kernel = Restored['tree']['kernel']
 
 /** `vector<ACL>` with world:anyone and all permissions, which a snapshot need not define. */
 const OPEN_ACL_BYTES = Buffer.from('\0\0\0\x01\0\0\0\x1f\0\0\0\x05world\0\0\0\x06anyone', 'latin1')
-
-/** The result of `rowOf` for a path that is not in the tree. */
-const NO_ROW = 0
 
 export function toRestoredTree(restored: Restored): RestoredTree {
   const { snapshot, proof, findings } = restored

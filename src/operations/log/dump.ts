@@ -23,7 +23,7 @@ import { copyRow, recordIndex, WORDS_PER_RECORD } from '../../datadir/read/recor
 import { checksumFinding } from '../../formats/txnlog/end-findings.ts'
 import { recordFilter, type TxnFilter } from '../../formats/txnlog/filter.ts'
 import { FIELD, isRecordType } from '../../formats/txnlog/ops.ts'
-import { zxidAt } from '../../formats/txnlog/scan.ts'
+import { recordOffset, zxidAt } from '../../formats/txnlog/scan.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
 
@@ -162,9 +162,5 @@ function unknownTypeFindings({ file }: LogFile, types: ReadonlySet<number>): Fin
 const MAX_CHECKSUM_FINDINGS = 20
 
 function flawFinding(batch: LogBatch): Finding {
-  return checksumFinding({
-    file: batch.log.file,
-    offset: recordIndex(batch.table, 0) + batch.base,
-    zxid: zxidAt(batch, 0),
-  })
+  return checksumFinding({ file: batch.log.file, offset: recordOffset(batch, 0), zxid: zxidAt(batch, 0) })
 }

@@ -34,10 +34,9 @@ export interface SessionSummary extends HistoryRange {
 const MAX_LISTED = 10_000
 
 export class SessionTracker {
-  /** The ephemeral znodes that currently exist. */
-  readonly ephemerals: EphemeralTracker['living']
+  /** Takes the transactions of any session, because others can delete the ephemeral znodes of this one. */
+  readonly ephemerals: EphemeralTracker
   readonly #session: bigint
-  readonly #ephemeralTracker: EphemeralTracker
   readonly #countsByType = new Map<number, number>()
   #created: SessionSummary['created'] = null
   #ended: SessionSummary['ended'] = null
@@ -49,13 +48,7 @@ export class SessionTracker {
 
   constructor(session: bigint) {
     this.#session = session
-    this.#ephemeralTracker = new EphemeralTracker(session, MAX_LISTED)
-    this.ephemerals = this.#ephemeralTracker.living
-  }
-
-  /** Takes a transaction of any session, because others can delete the ephemeral znodes of this one. */
-  updateEphemerals(txn: Txn): void {
-    this.#ephemeralTracker.apply(txn)
+    this.ephemerals = new EphemeralTracker(session, MAX_LISTED)
   }
 
   addOwnTxn({ header, body }: Txn, location: RecordLocation): void {
@@ -75,7 +68,7 @@ export class SessionTracker {
 
   result(range: HistoryRange, recordsOmitted: number): SessionSummary {
     const session = this.#session
-    const { ephemerals, omitted } = this.#ephemeralTracker.result()
+    const { ephemerals, omitted } = this.ephemerals.result()
     const byCount = [...this.#countsByType].sort(([typeA, countA], [typeB, countB]) => countB - countA || typeA - typeB)
     const findings: Finding[] = []
     if (this.#txns === 0) findings.push(emptyResultFinding(`no transactions of session ${hex64(session)}`, range))

@@ -67,14 +67,15 @@ function selectSessionRows(
   // Comparing the halves of the id avoids a bigint per record.
   const idHigh = Number(signedId >> 32n)
   const idLow = Number(BigInt.asUintN(32, signedId))
+  const ephemerals = tracker.ephemerals.living
   let kept = 0
   for (let row = 0; row < batch.count; row++) {
     const at = recordIndex(table, row)
     const isOwn =
       view.getUint32(at + FIELD.session + INT_BYTES) === idLow && view.getInt32(at + FIELD.session) === idHigh
-    if (!isOwn && !mayDeleteEphemeral(batch, row, tracker)) continue
+    if (!isOwn && !mayDeleteEphemeral(batch, row, ephemerals)) continue
     const txn = txnAt(batch, row)
-    tracker.updateEphemerals(txn)
+    tracker.ephemerals.apply(txn)
     if (!isOwn) continue
     tracker.addOwnTxn(txn, { file: batch.log.file, offset: at + batch.base })
     if (!isInWindow(txn.header.zxid, txn.header.timeMs)) continue
@@ -85,7 +86,11 @@ function selectSessionRows(
 }
 
 /** Whether another session's record may delete an ephemeral of this one. */
-function mayDeleteEphemeral({ bytes, view, table }: LogBatch, row: number, { ephemerals }: SessionTracker): boolean {
+function mayDeleteEphemeral(
+  { bytes, view, table }: LogBatch,
+  row: number,
+  ephemerals: ReadonlyMap<string, unknown>,
+): boolean {
   if (ephemerals.size === 0) return false
   const at = recordIndex(table, row)
   const type = view.getInt32(at + FIELD.type)

@@ -13,12 +13,12 @@ import { headerFindings, logDirectoryFindings, nameFindings, strayFindings } fro
 import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions, readLog } from '../../datadir/read/read-logs.ts'
 import { payloadLength, recordIndex } from '../../datadir/read/record-table.ts'
 import { withHarmlessRepeats } from '../../datadir/read/repeated-records.ts'
-import { type Gap, orderCheck } from '../../datadir/read/zxid-order.ts'
+import { type Gap, OrderCheck } from '../../datadir/read/zxid-order.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { type ChainOptions, judgedInChain } from '../../datadir/startup/replaced-damage.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import type { LogHeader } from '../../formats/txnlog/header.ts'
-import { zxidAt } from '../../formats/txnlog/scan.ts'
+import { recordOffset, zxidAt } from '../../formats/txnlog/scan.ts'
 import { oldPayloadLimit, refusedByOlder, withLaterReleases } from '../../formats/txnlog/servers.ts'
 import type { Tail } from '../../formats/txnlog/tail.ts'
 import { deferredFiles } from '../../io/deferred-files.ts'
@@ -74,7 +74,7 @@ export async function verifyLogs(
   const files: VerifiedLog[] = []
   const headers: { file: string; header: LogHeader }[] = []
   const findings = [...(options.findings ?? [])]
-  const order = orderCheck(snapshots)
+  const order = new OrderCheck(snapshots)
   let tally = emptyTally()
 
   // For large inputs, a second thread verifies runs of records from the end, so that this one can skip them.
@@ -114,8 +114,8 @@ export async function verifyLogs(
   findings.push(...purgedLogFindings(logs))
   findings.push(...headerFindings(headers), ...strayFindings(logs), ...logDirectoryFindings(directories))
   const verdict = verdictOf(files, findings)
-  const omitted = order.gapsOmitted()
-  return { verdict, files, gaps: order.gaps, ...(omitted === 0 ? {} : { gapsOmitted: omitted }), findings }
+  const { gaps, gapsOmitted } = order
+  return { verdict, files, gaps, ...(gapsOmitted === 0 ? {} : { gapsOmitted }), findings }
 }
 
 function purgedLogFindings(logs: readonly LogFile[]): Finding[] {
@@ -132,7 +132,7 @@ function verdictOf(files: readonly VerifiedLog[], findings: readonly Finding[]):
 
 /** Finds a record whose length newer releases accept and older ones reject. */
 function findLongRecord(batch: LogBatch, limit: number): Finding | undefined {
-  const { table, count, base, log } = batch
+  const { table, count, log } = batch
   const lastRow = count - 1
   const batchBytes = recordIndex(table, lastRow) + payloadLength(table, lastRow) - recordIndex(table, 0)
   // Most batches are shorter than the limit, so their rows need no check.
@@ -143,7 +143,7 @@ function findLongRecord(batch: LogBatch, limit: number): Finding | undefined {
     const message = `the record is ${payloadBytes} bytes long: ZooKeeper 3.4 to 3.5.6 accepts at most ${limit} and refuses to start (Unreasonable length)`
     return makeFinding('log.length', 'info', message, {
       file: log.file,
-      offset: recordIndex(table, i) + base,
+      offset: recordOffset(batch, i),
       zxid: zxidAt(batch, i),
       evidence: { payloadBytes, servers: refusedByOlder(withLaterReleases({ '3.4-3.9': 'serves' })) },
       remedy: 'None needed for newer releases. For older releases, raise jute.maxbuffer.',

@@ -58,7 +58,7 @@ async function withLogin(
   plan: (live: FoundTarget) => Promise<JobChange>,
 ): Promise<JobChange> {
   const { withEnteredPassword } = await import('../data/repair/login.ts')
-  const { live, notes = [] } = await withEnteredPassword(found, prompt)
+  const { live, notes } = await withEnteredPassword(found, prompt)
   const change = await plan(live)
   return { ...change, plan: withNotes(change.plan, notes) }
 }

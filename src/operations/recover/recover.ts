@@ -104,14 +104,9 @@ async function writeAndVerify(
   directories: ReturnType<typeof memberDirectories>,
   options: RecoverOptions,
 ): Promise<readonly Check[]> {
-  const temporary = await temporaryDirectory('zkops-recover-')
-  let writeChecks: readonly Check[]
-  try {
-    const content = await withMembership(tree.content, members, temporary.directory)
-    writeChecks = await writeRestored({ ...tree, content }, directories, options)
-  } finally {
-    await temporary.remove()
-  }
+  await using temporary = await temporaryDirectory('zkops-recover-')
+  const content = await withMembership(tree.content, members, temporary.directory)
+  const writeChecks = await writeRestored({ ...tree, content }, directories, options)
   const { verified } = await checkFiles({ ...options, directory: options.output, zookeeper: release.name })
   return [tree.check, ...writeChecks, ...verified]
 }

@@ -1,6 +1,7 @@
 /* snapshot show: summarizes a tree and how far it is verified. */
 
 import { basename } from 'node:path'
+import { formatOf } from '../../datadir/read/examine-snapshot.ts'
 import { type OpenTree, type TreeProof, treeProof } from '../../datadir/read/open-tree.ts'
 import type { NodeKind } from '../../formats/snapshot/node.ts'
 import { openInput, type TreeOptions } from '../../input/open.ts'
@@ -81,9 +82,4 @@ async function shownSnapshot(snapshot: NonNullable<OpenTree['snapshot']>, signal
   await source.close()
   const format = formatOf(snapshot)
   return { file, fileBytes: source.sizeBytes, compression: source.compression, format, dbId }
-}
-
-function formatOf({ lastZxid, digest }: NonNullable<OpenTree['snapshot']>): ShownSnapshot['format'] {
-  if (lastZxid !== null) return '3.9'
-  return digest === null ? '3.4' : '3.6'
 }

@@ -1,6 +1,8 @@
 /* Lists the znodes that would be lost if a member's data were discarded, and the commands that save them. */
 
+import { directoryArguments } from '../../../datadir/disk-full.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { plural } from '../../../support/plural.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { commonAncestor } from '../../../support/znode-path.ts'
 import type { ComparedMember } from '../compare.ts'
@@ -36,7 +38,7 @@ export function exclusiveFinding(
 /** "2 znodes: /a, /b", with only the first few paths of a long list. */
 export function znodesText(paths: readonly string[]): string {
   const more = paths.length > NAMED_PATHS ? ', …' : ''
-  return `${paths.length} ${paths.length === 1 ? 'znode' : 'znodes'}: ${paths.slice(0, NAMED_PATHS).join(', ')}${more}`
+  return `${plural(paths.length, 'znode')}: ${paths.slice(0, NAMED_PATHS).join(', ')}${more}`
 }
 
 /** An export reads the tree up to any damage, and a salvage keeps the records after it. */
@@ -46,8 +48,7 @@ export function saveCommands(
   name: string,
 ): readonly string[] {
   const exported = paths.filter((path) => restored?.get(path) != null)
-  const logDir = location.logs === location.snapshots ? '' : ` --log-dir ${quoted(location.logs)}`
-  const source = `--from ${quoted(location.snapshots)}${logDir}`
+  const source = `--from ${directoryArguments(location.snapshots, location.snapshots, location.logs)}`
   const commands: string[] = []
   if (exported.length > 0) {
     commands.push(

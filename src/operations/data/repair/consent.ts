@@ -2,6 +2,7 @@
 
 import { hex64 } from '../../../support/bigint.ts'
 import type { Loss, Refusal } from '../../../support/change.ts'
+import { plural } from '../../../support/plural.ts'
 import { quoted } from '../../../support/shell-words.ts'
 
 export function isLoss({ txns, firstZxid, znodes }: Loss): boolean {
@@ -16,8 +17,7 @@ export function rangeOf({ firstZxid, lastZxid }: Loss, directory: string): strin
 /** `provable` is true if the running members have not been queried, but could confirm that nothing is lost. */
 export function needsConsent(loses: Loss, typed: string, command: string, provable: boolean = false): Refusal {
   const { txns, firstZxid, lastZxid, bytes } = loses
-  const unit = txns === 1 ? 'transaction' : 'transactions'
-  const count = txns === 0 ? '' : ` (${txns} ${unit})`
+  const count = txns === 0 ? '' : ` (${plural(txns, 'transaction')})`
   const proof = provable
     ? 'to check the other members, add --connect HOST:PORT of one of them, or --ensemble NAME; '
     : ''

@@ -3,7 +3,7 @@
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
 import { LOSES_NOTHING } from '../../../support/change.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { makeFinding } from '../../../support/finding.ts'
 import type { Examination } from '../doctor/examine.ts'
 import type { RepairOperation } from '../doctor/remedies/remedy.ts'
 import { stagingDirectory } from './apply.ts'
@@ -73,8 +73,7 @@ async function applyEnsembleCheck(
   const member = { lastZxid: loses.lastZxid, examination }
   const { safe, evidence: message, remedy } = await proof(member)
   const { dir: file } = examination.serverPaths
-  const details = remedy === undefined ? { file } : { file, remedy }
-  const finding: Finding = { code: 'data.ensemble', severity: safe ? 'info' : 'warning', message, ...details }
+  const finding = makeFinding('data.ensemble', safe ? 'info' : 'warning', message, { file, remedy })
   const withEvidence = { ...repairPlan, findings: [...findings, finding] }
   return safe ? { ...withEvidence, loses: LOSES_NOTHING, stillSafe: recheckProof(proof, member) } : withEvidence
 }

@@ -6,6 +6,7 @@ import { LEFTOVER, UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { logsIn } from '../../../datadir/startup/listing.ts'
 import { lastIntactZxid } from '../../../datadir/startup/log-scan.ts'
+import { distinctListings } from '../../../datadir/startup/loss.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import { hex64, maxOf, minOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss } from '../../../support/change.ts'
@@ -32,8 +33,8 @@ function byKindAndZxid(a: string, b: string): number {
 }
 
 /** The data files, and the markers that would let the emptied member vote. */
-function filesToDiscard({ snapshots, logs }: Start['listings']): readonly string[] {
-  const directories = logs.path === snapshots.path ? [snapshots] : [snapshots, logs]
+function filesToDiscard(listings: Start['listings']): readonly string[] {
+  const directories = distinctListings(listings)
   const files = directories.flatMap(({ path, names }) => {
     return (names ?? [])
       .filter((name) => isData(name, path))
@@ -41,7 +42,7 @@ function filesToDiscard({ snapshots, logs }: Start['listings']): readonly string
       .map((name) => join(path, name))
   })
   // A file named "initialize" beside version-2 tells a server that its empty database is valid.
-  const markers = [...new Set([snapshots.path, logs.path].map((path) => join(dirname(path), 'initialize')))]
+  const markers = [...new Set(directories.map(({ path }) => join(dirname(path), 'initialize')))]
   const existingMarkers = markers.filter((file) => basename(dirname(file)) !== 'version-2' && existsSync(file))
   return [...files, ...existingMarkers]
 }

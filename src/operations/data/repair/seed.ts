@@ -12,12 +12,12 @@
 import { basename, join } from 'node:path'
 import { changeLockFor, type RunLocked } from '../../../change/files/change-lock.ts'
 import { type OfflineChange, runningRefusalAt } from '../../../change/files/guard.ts'
-import { rootOf, type SnapshotFile } from '../../../datadir/data-files.ts'
+import { type NamedSnapshot, rootOf, type SnapshotFile } from '../../../datadir/data-files.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { logOnlyFindings, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
-import { listDirectory, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
+import { isUnlistable, listDirectory, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { isInitialZxid } from '../../../formats/zxid.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
@@ -43,8 +43,6 @@ import { stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import { quarantineStep } from './plan.ts'
 import { applySeed, planBuildFromLogs } from './seed-snapshot.ts'
-
-type NamedSnapshots = ReturnType<typeof snapshotFilesIn>
 
 export interface SeedOptions extends ReadOptions {
   readonly location: DataLocation
@@ -102,9 +100,9 @@ async function planOnStopped(options: SeedOptions, stagingDir: string): Promise<
 }
 
 /** A missing directory has no snapshots. Throws `input.unreadable` for one that cannot be listed. */
-function listSnapshots({ snapshots: directory }: DataLocation): NamedSnapshots {
+function listSnapshots({ snapshots: directory }: DataLocation): readonly NamedSnapshot[] {
   const listing = listDirectory(directory)
-  if (listing.state === 'there' && listing.names === null) {
+  if (isUnlistable(listing)) {
     throw new ZkopsError('input.unreadable', `cannot list ${directory}`, { file: directory })
   }
   return snapshotFilesIn(listing)
@@ -113,7 +111,7 @@ function listSnapshots({ snapshots: directory }: DataLocation): NamedSnapshots {
 /** The change that puts the built snapshot in place of the damaged ones. A loss requires the user's consent. */
 function seedChange(
   snapshotBuild: Change,
-  damagedSnapshots: NamedSnapshots,
+  damagedSnapshots: readonly NamedSnapshot[],
   basePlan: Plan,
   runLocked: RunLocked,
   options: SeedOptions,

@@ -73,19 +73,16 @@ function differentFinding({ zxid, path, field, how, a, b }: DifferentTxn, record
 
 function runFinding(run: OneSidedRun, other: Side): Finding {
   const { where, kind, dead, fromZxid, toZxid, records, at } = run
-  const remedy = dead ? undefined : REMEDIES[kind]
   const summary = `${records} records from ${hex64(fromZxid)} to ${hex64(toZxid)} are in ${where} only`
-  return {
-    code: `diff.${kind}` satisfies keyof typeof DIFF_FINDINGS,
-    severity: runSeverity(run),
-    message: `${summary}: ${MEANINGS[kind](run, other)}`,
+  const code = `diff.${kind}` satisfies keyof typeof DIFF_FINDINGS
+  return makeFinding(code, runSeverity(run), `${summary}: ${MEANINGS[kind](run, other)}`, {
     file: at.file,
     offset: at.offset,
     zxid: fromZxid,
-    ...(run.path === null ? {} : { path: run.path }),
+    path: run.path ?? undefined,
     evidence: { records, after: run.after, before: run.before },
-    ...(remedy === undefined ? {} : { remedy }),
-  }
+    remedy: dead ? undefined : REMEDIES[kind],
+  })
 }
 
 function runSeverity({ kind, dead }: OneSidedRun): Finding['severity'] {

@@ -10,10 +10,10 @@ import {
   type ReadOptions,
 } from '../../../datadir/read/read-logs.ts'
 import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
-import { type Gap, orderCheck } from '../../../datadir/read/zxid-order.ts'
+import { type Gap, OrderCheck } from '../../../datadir/read/zxid-order.ts'
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
-import { FIELD, RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
-import { zxidAt } from '../../../formats/txnlog/scan.ts'
+import { FIELD, RECORD_HEAD_BYTES } from '../../../formats/txnlog/ops.ts'
+import { recordBytes, recordOffset, zxidAt } from '../../../formats/txnlog/scan.ts'
 import type { Tail } from '../../../formats/txnlog/tail.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import type { MemberLocation } from '../../../input/member/open.ts'
@@ -54,7 +54,7 @@ export class Side {
   /** A zxid at which both sides are known to have the same tree, or -1 if there is none. */
   readonly sameAt: bigint
   private readonly parts: AsyncGenerator<LogBatch | LogDone>
-  private readonly order: ReturnType<typeof orderCheck>
+  private readonly order: OrderCheck
   /** The current batch. Rows from `row` on are not yet consumed. */
   batch: LogBatch | undefined
   row = 0
@@ -76,7 +76,7 @@ export class Side {
     this.logs = logReader.logs.length
     this.snapshots = snapshots
     this.parts = logReader.read({ passUnknown: true })
-    this.order = orderCheck(snapshots)
+    this.order = new OrderCheck(snapshots)
   }
 
   /** Throws `input.*`. */
@@ -170,13 +170,9 @@ export class Side {
 
   /** Returns the location of the record that is `ahead` records after the current one. */
   at(ahead = 0): RecordAt {
-    const { log, table, base } = this.batch!
+    const batch = this.batch!
     const row = this.row + ahead
-    return {
-      file: log.file,
-      offset: recordIndex(table, row) + base,
-      bytes: payloadLength(table, row) + RECORD_OVERHEAD,
-    }
+    return { file: batch.log.file, offset: recordOffset(batch, row), bytes: recordBytes(batch, row) }
   }
 
   /** Finds a snapshot received between `after` and the next logged zxid, `before`, which is null if the logs end. */

@@ -7,7 +7,7 @@
 import { makeLogName } from '../../../datadir/names.ts'
 import { GAP_CODES } from '../../../datadir/read/order-findings.ts'
 import type { LogBatch, LogDone } from '../../../datadir/read/read-logs.ts'
-import { orderCheck } from '../../../datadir/read/zxid-order.ts'
+import { OrderCheck } from '../../../datadir/read/zxid-order.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { recordBytes, recordOffset, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { hex64 } from '../../../support/bigint.ts'
@@ -29,7 +29,7 @@ export class ChopScan {
   readonly headers: { file: string; header: LogHeader }[] = []
   readonly dropped = new DroppedTxns()
   private readonly toZxid: bigint
-  private readonly order: ReturnType<typeof orderCheck>
+  private readonly order: OrderCheck
   /** The zxids on both sides of the cut. */
   private readonly nearest: { below: bigint | null; above: bigint | null } = { below: null, above: null }
   private firstRefusal: Refusal | undefined
@@ -38,7 +38,7 @@ export class ChopScan {
 
   constructor(toZxid: bigint, snapshots: readonly bigint[]) {
     this.toZxid = toZxid
-    this.order = orderCheck(snapshots)
+    this.order = new OrderCheck(snapshots)
   }
 
   addBatch(batch: LogBatch): void {

@@ -26,12 +26,13 @@ export interface DamagedTail {
   readonly more: boolean
 }
 
+type TailOptions = Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>
 type TrailingRange = Pick<DamagedTail, 'file' | 'from' | 'to' | 'more'>
 
 /** Returns undefined if only padding or a record torn by a crash follows the last valid record. */
 export async function findDamagedTail(
   salvaged: readonly SalvagedLog[],
-  options: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
+  options: TailOptions,
 ): Promise<DamagedTail | undefined> {
   const log = salvaged.findLast(({ chain }) => chain.length > 0)
   const run = log?.chain.at(-1)
@@ -68,26 +69,18 @@ function laterInvalidLogs(salvaged: readonly SalvagedLog[], lastZxid: bigint): T
 }
 
 /** Whether the file ends inside the record that the range begins with. A crash normally leaves padding there. */
-async function mayBeCut(
-  { file, from, to }: TrailingRange,
-  fileBytes: number,
-  { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
-): Promise<boolean> {
-  if (from >= to || !(await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal))) return false
+async function mayBeCut({ file, from, to }: TrailingRange, fileBytes: number, options: TailOptions): Promise<boolean> {
+  if (from >= to || !(await isTornRecord(file, { from, to }, options))) return false
   if (fileBytes < from + RECORD_HEAD_BYTES) return true
-  const head = await readRange(file, from, RECORD_HEAD_BYTES, signal)
+  const head = await readRange(file, from, RECORD_HEAD_BYTES, options.signal)
   return fileBytes <= from + RECORD_HEAD_BYTES + head.readUInt32BE(FIELD.length)
 }
 
 /** Whether an acknowledged transaction may be missing in this range. */
-export async function mayHaveLostTxns(
-  { file, from, to, more }: TrailingRange,
-  { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
-): Promise<boolean> {
+export async function mayHaveLostTxns({ file, from, to, more }: TrailingRange, options: TailOptions): Promise<boolean> {
   if (more) return true
   if (from >= to) return false
-  const isTorn = await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)
-  return !isTorn
+  return !(await isTornRecord(file, { from, to }, options))
 }
 
 export function lostEndFinding({ file, after, from, to }: DamagedTail): Finding {
@@ -100,13 +93,11 @@ export function lostEndFinding({ file, after, from, to }: DamagedTail): Finding 
 /**
  * Whether the bytes before the padding are the start of a single record, as a crash leaves it. Unless the file was
  * cut, such a record was never fully on disk, so it was never acknowledged. No other damage allows that conclusion.
- * `limit` is the maximum payload size in bytes.
  */
 export async function isTornRecord(
   file: string,
   { from, to }: Pick<RejectedRange, 'from' | 'to'>,
-  limit: number,
-  signal: AbortSignal,
+  { juteMaxbuffer, signal }: TailOptions,
 ): Promise<boolean> {
   const storedHead = await readRange(file, from, Math.min(RECORD_HEAD_BYTES, to - from), signal)
   // A shorter head is padded with zeros.
@@ -115,7 +106,7 @@ export async function isTornRecord(
   // The upper half of a checksum is always zero.
   if (head.readUInt32BE(0) !== 0) return false
   if (to - from < RECORD_HEAD_BYTES) return true
-  const isPlausibleLength = length >= TXN_HEADER_BYTES && length <= limit
+  const isPlausibleLength = length >= TXN_HEADER_BYTES && length <= payloadLimit(juteMaxbuffer)
   const endsWithinRecord = to <= from + RECORD_HEAD_BYTES + length
   return isPlausibleLength && endsWithinRecord
 }

@@ -16,10 +16,10 @@ import type { Finding } from '../../../support/finding.ts'
 import { verifyLogs } from '../verify.ts'
 import type { Run } from './run-types.ts'
 
-export type Piece =
-  | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
-  /** Offsets after decompression. The ranges of one file must ascend across all drafts. */
-  | { readonly kind: 'range'; readonly file: string; readonly from: number; readonly to: number }
+export type Piece = { readonly kind: 'bytes'; readonly bytes: Uint8Array } | RangePiece
+
+/** Offsets after decompression. The ranges of one file must ascend across all drafts. */
+export type RangePiece = { readonly kind: 'range'; readonly file: string; readonly from: number; to: number }
 
 /** A log to be written. */
 export interface LogDraft extends FileDraft, Pick<Run, 'records' | 'firstZxid' | 'lastZxid'> {}

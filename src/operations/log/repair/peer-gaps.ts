@@ -7,8 +7,9 @@ import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
 import { hex64 } from '../../../support/bigint.ts'
 import { gapBetween } from './chain.ts'
+import type { RangePiece } from './drafts.ts'
 import type { LocatedGap } from './gaps.ts'
-import { addRecord, type Fill, isSamePayload, payloadAt, type RangePiece } from './peer-records.ts'
+import { addRecord, type Fill, isSamePayload, payloadAt } from './peer-records.ts'
 
 /** A peer's records for a gap, or the reason why it cannot fill it. */
 type PeerMatch = GapFill | NoMatch

@@ -2,29 +2,23 @@
 
 import { type LogBatch, openLogs, type ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { payloadLength, recordIndex } from '../../../datadir/read/record-table.ts'
-import { RECORD_HEAD_BYTES, RECORD_OVERHEAD } from '../../../formats/txnlog/ops.ts'
-import { recordBytes, zxidAt } from '../../../formats/txnlog/scan.ts'
+import { RECORD_HEAD_BYTES } from '../../../formats/txnlog/ops.ts'
+import { recordBytes, recordOffset, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
 import { gapBetween } from './chain.ts'
 import type { DamagedTail } from './damaged-tail.ts'
-import type { LogDraft } from './drafts.ts'
+import type { LogDraft, RangePiece } from './drafts.ts'
 import type { RecordLocation } from './run-types.ts'
 
 /** Records that fill a gap or extend the end of a log. */
 export type Fill = Omit<LogDraft, 'name'>
 
-export interface RangePiece {
-  readonly kind: 'range'
-  readonly file: string
-  readonly from: number
-  to: number
-}
-
 /** Appends row `i` of a batch, extending the last piece if it is adjacent. */
-export function addRecord(pieces: RangePiece[], { table, base, log }: LogBatch, i: number): void {
-  const from = recordIndex(table, i) + base
-  const to = from + payloadLength(table, i) + RECORD_OVERHEAD
+export function addRecord(pieces: RangePiece[], batch: LogBatch, i: number): void {
+  const { log } = batch
+  const from = recordOffset(batch, i)
+  const to = from + recordBytes(batch, i)
   const lastPiece = pieces.at(-1)
   if (lastPiece?.file === log.file && lastPiece.to === from) lastPiece.to = to
   else pieces.push({ kind: 'range', file: log.file, from, to })

@@ -31,7 +31,7 @@ export async function surveyFile(
   log: LogFile,
   { juteMaxbuffer, signal, progress }: ReadOptions,
 ): Promise<Survey> {
-  const source = await openSource(log.file, signal)
+  await using source = await openSource(log.file, signal)
   try {
     startReading(progress, log.file, source)
     const { read, broken } = decompressedBytes(source, progress)
@@ -49,7 +49,6 @@ export async function surveyFile(
       }
     }
   } finally {
-    await source.close()
     progress.finish()
   }
 }
@@ -61,12 +60,8 @@ export function piecesOf(file: string, run: Run): Piece[] {
   for (const { offset, storedBytes, head, payloadBytes } of run.repairs) {
     if (offset > at) pieces.push({ kind: 'range', file, from: at, to: offset })
     pieces.push({ kind: 'bytes', bytes: head })
-    pieces.push({
-      kind: 'range',
-      file,
-      from: offset + RECORD_HEAD_BYTES,
-      to: offset + RECORD_HEAD_BYTES + payloadBytes,
-    })
+    const payloadAt = offset + RECORD_HEAD_BYTES
+    pieces.push({ kind: 'range', file, from: payloadAt, to: payloadAt + payloadBytes })
     pieces.push({ kind: 'bytes', bytes: Uint8Array.of(END_MARK) })
     at = offset + storedBytes
   }

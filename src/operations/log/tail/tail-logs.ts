@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDirectory, type LogFile } from '../../../datadir/data-files.ts'
 import { type LogBatch, openLogs } from '../../../datadir/read/read-logs.ts'
-import { orderCheck } from '../../../datadir/read/zxid-order.ts'
+import { OrderCheck } from '../../../datadir/read/zxid-order.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import { openSource } from '../../../io/byte-source.ts'
 import { isCode, unlessError, ZkopsError } from '../../../support/errors.ts'
@@ -87,7 +87,7 @@ class Follower {
   private readonly options: TailLogOptions
   private readonly liveOptions: LiveLogOptions
   private readonly select: (batch: LogBatch, maxRecords: number) => number
-  private order: ReturnType<typeof orderCheck>
+  private order: OrderCheck
   /** The log being read. Undefined until one exists. */
   private current: LiveLog | undefined
   /** Where the current log has invalid data after its last record, and when that was first seen. */
@@ -98,7 +98,7 @@ class Follower {
     this.options = options
     this.liveOptions = { kernel: createKernel(), juteMaxbuffer: options.juteMaxbuffer, signal: options.signal }
     this.select = recordSelector(options.filter)
-    this.order = orderCheck(location.snapshots)
+    this.order = new OrderCheck(location.snapshots)
   }
 
   /** Yields the last existing records. */
@@ -154,7 +154,7 @@ class Follower {
 
     previousLog.close()
     this.current = await this.reopened(previousLog, fileState)
-    this.order = orderCheck(this.location.snapshots)
+    this.order = new OrderCheck(this.location.snapshots)
     if (previousLog.lastZxid !== null) {
       yield note([changeFinding(previousLog, fileState, this.current?.lastZxid ?? null)])
     }

@@ -10,6 +10,7 @@
  */
 
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
+import { SINCE_MINOR } from '../../../datadir/write/target.ts'
 import type { DigestBlock } from '../../../formats/snapshot/trailer.ts'
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
 import { DIGEST_VERSION } from '../../../formats/txnlog/ops.ts'
@@ -29,23 +30,19 @@ export interface BlockPlan {
   readonly lastZxid: bigint | null
 }
 
-/** The minor versions that added each block. */
-const DIGEST_SINCE = 6
-const LAST_ZXID_SINCE = 9
-
 export function blockPlan(inputs: KnownBlocks): BlockPlan {
   const { original, minor } = inputs
   const digest = digestSource(inputs)
   // A last zxid without a digest loads only if digests are disabled. A snapshot with neither always loads.
   if (digest === 'none') return { digest, lastZxid: null }
   if (minor === undefined) return { digest, lastZxid: original.lastZxid }
-  if (minor < LAST_ZXID_SINCE) return { digest, lastZxid: null }
+  if (minor < SINCE_MINOR.lastZxid) return { digest, lastZxid: null }
   const provenZxid = isExact(original) ? original.nameZxid : null
   return { digest, lastZxid: original.lastZxid ?? provenZxid }
 }
 
 function digestSource({ original, block, minor, omitsZnodes }: KnownBlocks): BlockPlan['digest'] {
-  if (block === null || (minor !== undefined && minor < DIGEST_SINCE)) return 'none'
+  if (block === null || (minor !== undefined && minor < SINCE_MINOR.digest)) return 'none'
   if (!omitsZnodes) return 'given'
   return isExact(original) ? 'computed' : 'none'
 }

@@ -20,7 +20,7 @@ import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { type UsableSnapshot, usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
-import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
+import { minorOf, releaseRefusal, SINCE_MINOR } from '../../../datadir/write/target.ts'
 import { SESSION_BYTES } from '../../../formats/snapshot/sessions.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
@@ -130,9 +130,6 @@ function conversionPlan(
   })
 }
 
-/** The minor version that added compressed snapshots. */
-const COMPRESSION_SINCE = 6
-
 /** Throws `usage` if the target release cannot read the result. */
 function outputCompression(
   snapshot: ReadableSnapshot,
@@ -144,7 +141,7 @@ function outputCompression(
   const isReplayed = snapshot.open !== undefined
   const inputCompression = isReplayed ? (snapshotFile(snapshot.file).namedForm ?? 'none') : original.compression
   const compression = options.compression ?? inputCompression
-  if (compression !== 'none' && targetMinor !== undefined && targetMinor < COMPRESSION_SINCE) {
+  if (compression !== 'none' && targetMinor !== undefined && targetMinor < SINCE_MINOR.compression) {
     throw new ZkopsError('usage', `ZooKeeper ${options.zookeeper} cannot read compressed snapshots (added in 3.6)`, {
       hint: 'Add --compression none.',
     })

@@ -2,7 +2,7 @@
 
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { DEPTH_SHIFT, NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
-import { pathAt, STAT } from '../../../formats/snapshot/node.ts'
+import { nodeIndex, pathAt, pathText, STAT } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { PERM, permsText } from '../../../formats/txnlog/perms.ts'
@@ -92,9 +92,7 @@ export class NodeLint {
     }
     if (depth > 0) {
       const parent = this.levels[depth - 1]!
-      if (parent.children++ === 0) {
-        parent.path = parent.pathBytes === 0 ? '/' : textOf(pathAt(batch, row).subarray(0, parent.pathBytes))
-      }
+      if (parent.children++ === 0) parent.path = pathText(pathAt(batch, row).subarray(0, parent.pathBytes))
       const nameBytes = pathBytes - parent.pathBytes - '/'.length
       parent.listBytes += INT_BYTES + nameBytes
     }
@@ -206,11 +204,7 @@ export class NodeLint {
   }
 
   private locationOf(batch: NodeBatch, row: number): Pick<Finding, 'file' | 'path' | 'offset'> {
-    return {
-      file: this.file,
-      path: textOf(pathAt(batch, row)) || '/',
-      offset: batch.table[row * ROW_WORDS + ROW.at]! + batch.base,
-    }
+    return { file: this.file, path: pathText(pathAt(batch, row)), offset: nodeIndex(batch, row) + batch.base }
   }
 }
 

@@ -6,8 +6,7 @@
 import { crc32 } from 'node:zlib'
 import { INT_BYTES } from '../../../formats/jute/sizes.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
-import { AFTER_DATA_BYTES, STAT, statInDigestOrder } from '../../../formats/snapshot/node.ts'
-import { textOf } from '../../../formats/txnlog/filter.ts'
+import { AFTER_DATA_BYTES, pathText, STAT, statInDigestOrder } from '../../../formats/snapshot/node.ts'
 import { decodeAcls } from '../../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../../formats/txnlog/types.ts'
 import { NO_ROW } from '../../../tree/kernel/tree-kernel.ts'
@@ -119,8 +118,6 @@ const isOutsideDigest = (path: Uint8Array): boolean => SYSTEM_PREFIX.every((byte
 
 const isSameStat = (stat: Uint8Array, olderStat: Uint8Array | undefined): boolean =>
   olderStat !== undefined && Buffer.compare(olderStat, stat) === 0
-
-const pathText = (path: Uint8Array): string => textOf(path) || '/'
 
 function hasLaterZxid(view: DataView, aclAt: number, zxid: bigint): boolean {
   return [STAT.czxid, STAT.mzxid, STAT.pzxid].some((field) => view.getBigInt64(aclAt + field) > zxid)

@@ -19,7 +19,9 @@ const MAX_EXAMPLES = 10
 export function salvageFindings(intact: Intact, choice: Choice, lostAcls: ReadonlyMap<bigint, number>): Finding[] {
   const { survey, snapshot } = intact
   const { file } = snapshot
-  const isComplete = choice.proof.verdict === 'complete'
+  const { verdict, by, text } = choice.proof
+  const evidence = { verdict, by, nodes: choice.preview.nodes }
+  const isComplete = verdict === 'complete'
   const damage = [
     ...decompressionFindings(intact),
     ...frontFindings(survey, file),
@@ -32,14 +34,9 @@ export function salvageFindings(intact: Intact, choice: Choice, lostAcls: Readon
     ...sessionFindings(survey, choice, file),
     ...trailerFindings(intact),
     ...filledFindings(choice),
-    {
-      code: isComplete ? 'snapshot.proved' : 'snapshot.unproved',
-      severity: isComplete ? 'info' : 'warning',
-      message: choice.proof.text,
-      file,
-      evidence: { verdict: choice.proof.verdict, by: choice.proof.by, nodes: choice.preview.nodes },
-      ...(isComplete ? {} : { remedy: REMEDY }),
-    },
+    isComplete
+      ? makeFinding('snapshot.proved', 'info', text, { file, evidence })
+      : makeFinding('snapshot.unproved', 'warning', text, { file, evidence, remedy: REMEDY }),
   ]
 }
 
@@ -173,16 +170,11 @@ function filledFindings({ filled, notFilled }: Choice): Finding[] {
   const { same, newer, other, firstOther } = comparison
   const file = older.restored.snapshot?.file
   const newerNote = newer === 0 ? '' : `, ${newer} reflect later transactions, which the logs apply again`
-  const findings: Finding[] = [
-    {
-      code: 'snapshot.filled',
-      severity: 'info',
-      message: replayed
-        ? `the tree is rebuilt from an older snapshot and the logs: ${same} intact znodes match${newerNote}; ${added} are restored, ${replaced} repaired`
-        : `${added} znodes and ${replaced} values are copied from the older snapshot, and the stored digest matches`,
-      ...(file === undefined ? {} : { file }),
-      evidence: { same, newer, added, replaced },
-    },
+  const summary = replayed
+    ? `the tree is rebuilt from an older snapshot and the logs: ${same} intact znodes match${newerNote}; ${added} are restored, ${replaced} repaired`
+    : `${added} znodes and ${replaced} values are copied from the older snapshot, and the stored digest matches`
+  const findings = [
+    makeFinding('snapshot.filled', 'info', summary, { file, evidence: { same, newer, added, replaced } }),
   ]
   const [firstChange] = comparison.changed.values()
   const firstCorruptPath = firstChange?.path ?? firstOther

@@ -5,6 +5,7 @@
 
 import { decodeAcls, encodeAcls } from '../../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../../formats/txnlog/types.ts'
+import { maxOf } from '../../../support/bigint.ts'
 import type { SalvagedContent } from './content.ts'
 import type { OlderReplay } from './older.ts'
 
@@ -18,8 +19,7 @@ export function olderContent(
   const mergedLists = [...lists]
   // References are specific to each file, so ACLs are matched by content.
   const refByContent = new Map(mergedLists.map(([ref, list]) => [contentKey(list), ref]))
-  let lastRef = 0n
-  for (const [ref] of mergedLists) if (ref > lastRef) lastRef = ref
+  let lastRef = mergedLists.map(([ref]) => ref).reduce(maxOf, 0n)
   const refById = new Map<bigint, bigint>()
   for (const [id, bytes] of olderAcls) {
     const list = decodeAcls(bytes)

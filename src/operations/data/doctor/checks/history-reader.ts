@@ -13,6 +13,7 @@ import { WriteAudit } from '../../../../datadir/startup/write-audit.ts'
 import { txnAt } from '../../../../formats/txnlog/decode.ts'
 import { textOf } from '../../../../formats/txnlog/filter.ts'
 import type { FoundRecords } from '../../../../formats/txnlog/rest.ts'
+import { recordOffset } from '../../../../formats/txnlog/scan.ts'
 import { beginsEpoch, follows } from '../../../../formats/zxid.ts'
 import { hex64 } from '../../../../support/bigint.ts'
 import type { Finding } from '../../../../support/finding.ts'
@@ -63,9 +64,7 @@ export class HistoryReader {
         if (this.hasSnapshotBefore(zxid)) await this.readSnapshotsBefore(zxid)
         this.advance(zxid)
         this.digest = txn.digest?.value
-        // The table has two entries per record, of which the first is its offset in the batch.
-        const offset = batch.base + batch.table[2 * row]!
-        this.audit.add(txn, log.file, offset)
+        this.audit.add(txn, log.file, recordOffset(batch, row))
       }
     }
 

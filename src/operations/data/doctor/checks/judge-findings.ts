@@ -3,8 +3,9 @@
 import { uncheckedFindings } from '../../../../datadir/startup/directory-checks.ts'
 import { type DATA_FINDINGS, dataFinding } from '../../../../datadir/startup/findings.ts'
 import { oversizedFindings } from '../../../../datadir/startup/length-limit.ts'
-import type { DirectoryListing } from '../../../../datadir/startup/listing.ts'
+import { isUnlistable } from '../../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../../datadir/startup/loss.ts'
+import { distinctListings } from '../../../../datadir/startup/loss.ts'
 import { rootQuotaFindings } from '../../../../datadir/startup/path-refusal.ts'
 import type { UnloadedSnapshot } from '../../../../datadir/startup/pick-snapshot.ts'
 import type { Start } from '../../../../datadir/startup/predict.ts'
@@ -12,6 +13,7 @@ import type { ServerPaths } from '../../../../datadir/startup/server-paths.ts'
 import type { LoaderSettings } from '../../../../datadir/startup/settings.ts'
 import { riskFindings } from '../../../../datadir/startup/tree-risks.ts'
 import type { Finding } from '../../../../support/finding.ts'
+import { makeFinding } from '../../../../support/finding.ts'
 import { plural } from '../../../../support/plural.ts'
 import { elsewhereFindings } from './ignored-data.ts'
 import { logFileFindings, replayFindings } from './log-findings.ts'
@@ -52,25 +54,16 @@ function refusalFindings(start: Start, txnLogFindings: readonly Finding[]): read
   const { code, message, file, offset, zxid } = refusal
   // heapFindings reports this refusal with the sizes.
   if (code === 'data.heap') return []
-  const details = {
-    evidence: { reason: message },
-    ...(file === undefined ? {} : { file }),
-    ...(offset === undefined ? {} : { offset }),
-    ...(zxid === undefined ? {} : { zxid }),
-  }
+  const details = { evidence: { reason: message }, file, offset, zxid }
   // Only the data.* codes are in the catalogue of dataFinding.
   if (code.startsWith('data.')) {
     return [dataFinding(code as keyof typeof DATA_FINDINGS, 'error', `the server does not start: ${message}`, details)]
   }
-  return [{ code, severity: 'error', message: `the server does not start: ${message}`, ...details }]
+  return [makeFinding(code, 'error', `the server does not start: ${message}`, details)]
 }
 
 function directoryListingFindings({ listings, empty }: Start): readonly Finding[] {
-  const distinctListings =
-    listings.logs.path === listings.snapshots.path ? [listings.snapshots] : [listings.snapshots, listings.logs]
-  const unlistableDirectories = distinctListings.filter(
-    ({ state, names }: DirectoryListing) => state === 'there' && names === null,
-  )
+  const unlistableDirectories = distinctListings(listings).filter(isUnlistable)
   if (unlistableDirectories.length > 0) {
     const message = 'the directory cannot be listed: a server starts empty and overwrites its contents'
     return unlistableDirectories.map(({ path }) => dataFinding('data.unlistable', 'error', message, { file: path }))

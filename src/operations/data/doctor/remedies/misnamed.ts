@@ -2,13 +2,15 @@
  * Remedies for files whose names put them at the wrong position in the chain. A server selects and orders files by the
  * zxid in their names. A stray file has an extra suffix, such as log.1.bak (a copy) or log.1.gz (compressed).
  */
+
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { logEnds } from '../../../../datadir/log-ends.ts'
 import { makeLogName, makeSnapshotName } from '../../../../datadir/names.ts'
+import { zxidBelowName } from '../../../../datadir/startup/loss.ts'
 import type { Start } from '../../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../../datadir/startup/server-paths.ts'
-import { counterOf, epochOf } from '../../../../formats/zxid.ts'
+import { epochOf } from '../../../../formats/zxid.ts'
 import { quarantine, quarantineSnapshots, type RemedyContext, repairProposal } from './proposals.ts'
 import { type Move, NOTHING, type Proposal } from './remedy.ts'
 
@@ -77,12 +79,9 @@ async function strayCopies({ start, options }: RemedyContext): Promise<readonly 
 function snapshotsNamedTooHigh({ picked }: Start): { moves: readonly Move[]; blocked: readonly string[] } {
   const snapshot = picked?.snapshot
   if (!snapshot) return { moves: [], blocked: [] }
-  const { file, nameZxid, digest, lastZxid, stray } = snapshot
-  const contentZxid = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
-  // A name such as snapshot.500000000 is rightly above the last transaction, which is from an earlier epoch.
-  const isEpochStart = counterOf(nameZxid) === 0n
-  const isNameTooHigh = contentZxid !== null && contentZxid < nameZxid && !isEpochStart
-  if (!isNameTooHigh || stray) return { moves: [], blocked: [] }
+  const { file, stray } = snapshot
+  const contentZxid = zxidBelowName(snapshot)
+  if (contentZxid === undefined || stray) return { moves: [], blocked: [] }
   const suffix = /\.(gz|snappy)$/i.exec(file)?.[0] ?? ''
   const to = join(dirname(file), makeSnapshotName(contentZxid, suffix))
   return existsSync(to) ? { moves: [], blocked: [file] } : { moves: [{ from: file, to }], blocked: [] }

@@ -32,7 +32,7 @@ export async function misplacedFilesProposal(
   const from = isInLogDirectory ? listings.logs : listings.snapshots
   const to = isInLogDirectory ? snapshots : logs
   if (!existsSync(to)) {
-    return createDirectoryProposal(context, to, NOTHING, 'the configured directory must exist first')
+    return createDirectoryProposal(context, to, 'the configured directory must exist first')
   }
   const source = statSync(from.path)
   const target = statSync(to)

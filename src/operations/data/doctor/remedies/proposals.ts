@@ -55,11 +55,11 @@ export function commandProposal(kind: CommandKind, command: string, loses: strin
 }
 
 /** A directory that root creates needs the server's user as its owner. */
-export function createDirectoryProposal({ uid }: RemedyContext, path: string, loses: string, why: string): Proposal {
+export function createDirectoryProposal({ uid }: RemedyContext, path: string, why: string): Proposal {
   if (uid === null || uid === process.geteuid?.()) {
-    return commandProposal('shell', `mkdir -p ${quoted(path)}`, loses, why)
+    return commandProposal('shell', `mkdir -p ${quoted(path)}`, NOTHING, why)
   }
-  return commandProposal('root', `install -d -o ${uid} ${quoted(path)}`, loses, why)
+  return commandProposal('root', `install -d -o ${uid} ${quoted(path)}`, NOTHING, why)
 }
 
 /** Proposes nothing if there are no files. */

@@ -55,11 +55,8 @@ export async function forRefusal(refusal: Refusal, context: RemedyContext): Prom
     case 'data.snapshot-refused':
       return [...quarantineSnapshots(context, code, [file!]), ...resyncProposals(context)]
     case 'data.acl-missing': {
-      const loadedSnapshot = start.picked?.snapshot?.file
-      return [
-        ...quarantineSnapshots(context, code, loadedSnapshot === undefined ? [] : [loadedSnapshot]),
-        ...resyncProposals(context),
-      ]
+      const loadedSnapshots = start.picked?.snapshot ? [start.picked.snapshot.file] : []
+      return [...quarantineSnapshots(context, code, loadedSnapshots), ...resyncProposals(context)]
     }
     case 'data.no-snapshot':
     case 'data.no-valid-snapshot':
@@ -127,7 +124,7 @@ async function forSetupRefusal(refusal: Refusal, context: RemedyContext): Promis
     case 'data.mixed':
       return [await misplacedFilesProposal(context, code, file!)]
     case 'data.missing':
-      return [createDirectoryProposal(context, file!, NOTHING, 'creates the directory')]
+      return [createDirectoryProposal(context, file!, 'creates the directory')]
     case 'data.unreadable':
       // A listed file that does not exist is a dangling symbolic link.
       return existsSync(file!) ? [] : badLogProposals(context, file!)

@@ -1,6 +1,7 @@
 /* Selects the remedies, ordered from no loss to the greatest loss. Each is one command. */
 
 import { overflowFlag } from '../../../../datadir/startup/length-limit.ts'
+import { isUnlistable } from '../../../../datadir/startup/listing.ts'
 import { logSwapProposals } from './misnamed.ts'
 import { jvmFlagProposal, type RemedyContext, raiseLimitProposal, resyncProposals } from './proposals.ts'
 import { withQuarantineLosses } from './quarantine-loss.ts'
@@ -13,11 +14,9 @@ import { withoutSnapshot } from './without-snapshot.ts'
 export async function proposalsFor(context: RemedyContext): Promise<readonly Proposal[]> {
   const { refusal } = context.start
   const skippedSnapshots = context.start.picked?.unloaded ?? []
-  const listings = Object.values(context.start.listings)
   // The data in unreadable files is not lost, so it cannot be judged until the prerequisites have been met.
   if (skippedSnapshots.some(({ isDenied }) => isDenied)) return []
-  const hasUnlistableDirectory = listings.some(({ state, names }) => state === 'there' && names === null)
-  if (hasUnlistableDirectory) return []
+  if (Object.values(context.start.listings).some(isUnlistable)) return []
 
   // An unsuitable jute.maxbuffer makes intact files look damaged, so it is corrected before any file is changed.
   if (context.options.settings.limitOverflows) {

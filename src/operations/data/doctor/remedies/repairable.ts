@@ -6,7 +6,6 @@ import type { ReadOptions } from '../../../../datadir/read/read-logs.ts'
 import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import { isDirectorySync } from '../../../../datadir/startup/listing.ts'
 import { LOG_HEADER_BYTES } from '../../../../formats/txnlog/header.ts'
-import { payloadLimit } from '../../../../formats/txnlog/scan.ts'
 import { isTornRecord } from '../../../log/repair/damaged-tail.ts'
 import { findGaps } from '../../../log/repair/gaps.ts'
 import { type SalvagedLog, salvageAll } from '../../../log/repair/salvaged.ts'
@@ -24,7 +23,7 @@ export async function isRepairable(files: readonly string[], options: ReadOption
 
 async function isFullyRecoverable(
   { survey, chain, rejected: rejectedRanges }: SalvagedLog,
-  { juteMaxbuffer, signal }: ReadOptions,
+  options: ReadOptions,
 ): Promise<boolean> {
   const recordsEnd = chain.at(-1)?.to
   if (recordsEnd === undefined) return false
@@ -32,12 +31,7 @@ async function isFullyRecoverable(
     // Rejected bytes before the last record are harmless only if they are zeros, or are in the header, which is the
     // same in every log. Those after the last record must be an incomplete record.
     if (range.from < recordsEnd && !range.zero && range.to > LOG_HEADER_BYTES) return false
-    if (
-      range.from >= recordsEnd &&
-      !(await isTornRecord(survey.log.file, range, payloadLimit(juteMaxbuffer), signal))
-    ) {
-      return false
-    }
+    if (range.from >= recordsEnd && !(await isTornRecord(survey.log.file, range, options))) return false
   }
   return true
 }
