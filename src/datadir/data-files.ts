@@ -30,7 +30,6 @@ export interface FoundLogs {
   readonly logs: readonly LogFile[]
   /** The zxids of the snapshots at the same paths. */
   readonly snapshots: readonly bigint[]
-  /** Directories that are named like logs. */
   readonly logNamedDirectories: readonly string[]
 }
 
@@ -63,7 +62,7 @@ export async function findLogs(inputPaths: readonly string[]): Promise<FoundLogs
 }
 
 /** A directory with the name of a log counts, so that the caller can report it. */
-function hasLogEntries({ logs, logNamedDirectories }: Omit<FoundLogs, 'snapshots'>): boolean {
+export function hasLogEntries({ logs, logNamedDirectories }: Omit<FoundLogs, 'snapshots'>): boolean {
   return logs.length > 0 || logNamedDirectories.length > 0
 }
 
@@ -122,14 +121,10 @@ async function firstZxidIn(file: string): Promise<bigint | undefined> {
   const head = Buffer.alloc(LOG_HEADER_BYTES + FIELD.zxid + LONG_BYTES)
   await using source = await openSource(file).catch(() => undefined)
   if (source === undefined) return undefined
-  try {
-    const filled = await readFully(source.read, head)
-    const isLog = filled === head.length && readLogHeader(head).magic === LOG_MAGIC
-    return isLog ? head.readBigInt64BE(LOG_HEADER_BYTES + FIELD.zxid) : undefined
-  } catch {
-    // The error is reported when the log is read.
-    return undefined
-  }
+  // An error is reported when the log is read.
+  const filled = await readFully(source.read, head).catch(() => 0)
+  const isLog = filled === head.length && readLogHeader(head).magic === LOG_MAGIC
+  return isLog ? head.readBigInt64BE(LOG_HEADER_BYTES + FIELD.zxid) : undefined
 }
 
 export function logFile(file: string): LogFile {

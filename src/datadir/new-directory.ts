@@ -26,21 +26,6 @@ export const PRIVATE: Access = { file: 0o600, directory: 0o700 }
 
 type FillFile = (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>
 
-/** A directory under construction. It is discarded unless `commit` succeeds. */
-export interface NewDirectory {
-  /** The directory that holds the files until the commit. */
-  readonly temporary: string
-  /** Writes a file and creates its parents. The file is readable at once, but durable only after `commit`. */
-  write(name: string, fill: FillFile, mode?: number): Promise<void>
-  /**
-   * Syncs the directory and gives it its final name. Throws `refused.target-exists` if the target has appeared in the
-   * meantime, and also throws if aborted.
-   */
-  commit(signal: AbortSignal): Promise<void>
-  /** Removes what was written, unless it was committed. */
-  [Symbol.asyncDispose](): Promise<void>
-}
-
 /** Large enough that writing it takes longer than the fixed cost of a sync. */
 const SYNC_EVERY_BYTES = 32 << 20
 
@@ -52,12 +37,14 @@ export async function newDirectory(directory: string, access?: Access): Promise<
   const targetObstacle = await obstacle(directory)
   if (targetObstacle !== undefined) throw new ZkopsError(targetObstacle.code, targetObstacle.why, { file: directory })
   const target = realPathForWrite(directory)
-  const stagedDirectory = new StagedDirectory(directory, target, access)
+  const stagedDirectory = new NewDirectory(directory, target, access)
   await withOutputErrors(target, () => createStaging(stagedDirectory.temporary, target, access))
   return stagedDirectory
 }
 
-class StagedDirectory implements NewDirectory {
+/** A directory under construction. It is discarded unless `commit` succeeds. */
+export class NewDirectory {
+  /** The directory that holds the files until the commit. */
   readonly temporary: string
   /** The output as messages name it. `target` is its real path. */
   private readonly directory: string
@@ -82,6 +69,7 @@ class StagedDirectory implements NewDirectory {
     this.fileModeMask = targetExists && access !== undefined ? access.directory : 0o777
   }
 
+  /** Writes a file and creates its parents. The file is readable at once, but durable only after `commit`. */
   write(name: string, fill: FillFile, mode = this.access?.file ?? 0o666): Promise<void> {
     const { pendingSyncs } = this
     return withOutputErrors(join(this.directory, name), async () => {
@@ -99,6 +87,10 @@ class StagedDirectory implements NewDirectory {
     })
   }
 
+  /**
+   * Syncs the directory and gives it its final name. Throws `refused.target-exists` if the target has appeared in the
+   * meantime, and also throws if aborted.
+   */
   commit(signal: AbortSignal): Promise<void> {
     const { directory, target, temporary } = this
     return withOutputErrors(target, async () => {

@@ -78,7 +78,6 @@ export interface ServerListing {
   readonly config: string | undefined
 }
 
-/** The installations of ZooKeeper on a host. */
 export interface HostInstallations {
   readonly servers: readonly ServerListing[]
   readonly services: readonly Service[]

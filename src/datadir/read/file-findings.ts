@@ -105,8 +105,6 @@ function dbIdFinding(file: string, dbId: bigint, majorityId: bigint): Finding {
 
 /** The database id of the majority of logs. Without a majority it is 0, which every server writes. */
 function majorityDbId(logs: readonly LogWithHeader[]): bigint {
-  const counts = new Map<bigint, number>()
-  for (const { header } of logs) counts.set(header.dbId, (counts.get(header.dbId) ?? 0) + 1)
-  const majorityEntry = [...counts].find(([, count]) => count * 2 > logs.length)
-  return majorityEntry?.[0] ?? 0n
+  const groups = [...Map.groupBy(logs, ({ header }) => header.dbId)]
+  return groups.find(([, group]) => group.length * 2 > logs.length)?.[0] ?? 0n
 }

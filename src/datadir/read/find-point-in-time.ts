@@ -75,12 +75,9 @@ export async function findPointInTime(
   requestedPoint: PointInTime,
   source: PointInTimeSource,
 ): Promise<FoundPointInTime> {
-  return toRestorePoint(await disambiguateFromFiles(requestedPoint, source), source)
-}
-
-async function toRestorePoint(pointInTime: PointInTime, logs: ReadLogsOptions): Promise<FoundPointInTime> {
+  const pointInTime = await disambiguateFromFiles(requestedPoint, source)
   const { zxid, timeMs, beforeZxid, beforeDelete } = pointInTime
-  if (beforeDelete !== undefined) return findPointBeforeDeletion(deletionPaths(pointInTime), logs)
+  if (beforeDelete !== undefined) return findPointBeforeDeletion(deletionPaths(pointInTime), source)
   if (beforeZxid !== undefined) {
     return { until: pointBefore(beforeZxid), text: `just before ${hex64(beforeZxid)}`, findings: [] }
   }

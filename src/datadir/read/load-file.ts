@@ -9,6 +9,7 @@ import { MAX_TREE_BYTES } from '../../tree/capacity.ts'
 import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 import type { SnapshotFile } from '../data-files.ts'
+import type { ReadOptions } from './read-logs.ts'
 
 /** A znode takes less than twice its size in the file, so the tree of a smaller file always fits. */
 const SIZE_CHECK_THRESHOLD_BYTES = MAX_TREE_BYTES / 2
@@ -40,10 +41,8 @@ export interface TreeFocus {
   readonly minBytes?: number
 }
 
-interface FocusOptions {
+interface FocusOptions extends Pick<ReadOptions, 'juteMaxbuffer' | 'signal'> {
   readonly focus?: TreeFocus | undefined
-  readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
 }
 
 /** Below these sizes the whole tree is small, and loading it takes about as long as starting a second kernel. */

@@ -7,9 +7,9 @@ import { type RecordBatch, timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { spoolStdin } from '../../io/stdin-copy.ts'
 import { hex64, maxOf, minOf } from '../../support/bigint.ts'
-import { isCode } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/errors.ts'
 import { isoTime } from '../../support/time.ts'
-import { type OpenLogs, openLogs, type ReadLogsOptions } from './read-logs.ts'
+import { openLogs, type ReadLogsOptions } from './read-logs.ts'
 import { recordIndex } from './record-table.ts'
 
 /** The bounds are inclusive. */
@@ -40,7 +40,9 @@ interface CoverageQuery {
 /** Reads all logs once. Undefined if one of them is a named pipe, which cannot be read twice. Throws `input.*`. */
 export async function logCoverage(options: ReadLogsOptions, query: CoverageQuery): Promise<LogCoverage | undefined> {
   await spoolStdin(options.logPaths, options.signal)
-  const { logs, snapshots, read } = await openLogsIfAny(options)
+  // A directory without logs is accepted, because the command decides whether that is an error.
+  const opened = await openLogs(options).catch(ignoreCodes('input.no-logs'))
+  const { logs, snapshots, read } = opened ?? (await openLogs({ ...options, logPaths: [] }))
   if (logs.some(({ file }) => file !== '-' && !statSync(file).isFile())) return undefined
 
   const zxids = new Set<bigint>(snapshots)
@@ -61,16 +63,6 @@ function hasRecord(batch: RecordBatch, matches: CoverageQuery['matches']): boole
   if (matches === undefined) return false
   for (let row = 0; row < batch.count; row++) if (matches(zxidAt(batch, row), timeAt(batch, row))) return true
   return false
-}
-
-/** Accepts a directory without logs, because the command decides whether that is an error. */
-async function openLogsIfAny(options: ReadLogsOptions): Promise<OpenLogs> {
-  try {
-    return await openLogs(options)
-  } catch (error) {
-    if (!isCode(error, 'input.no-logs')) throw error
-    return openLogs({ ...options, logPaths: [] })
-  }
 }
 
 function hasZxid(batch: RecordBatch, zxid: bigint): boolean {

@@ -60,7 +60,7 @@ export class LogInput {
     this.source = reopenedSource
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.source.close()
   }
 

@@ -120,51 +120,47 @@ export async function* readLog(
 ): AsyncGenerator<LogBatch | LogDone> {
   // A deferred file is a placeholder for a file on another machine, and is read as its content arrives.
   const source = deferredFiles.get(log.file)?.arriving() ?? (await openSource(log.file, signal))
-  const input = new LogInput(log, source, progress)
-  try {
-    startReading(progress, log.file, source)
-    const scanOptions = input.scanOptions(pass, juteMaxbuffer)
-    let lastZxid: bigint | null = null
-    let resumeAt: ScanPosition | undefined
-    for (let attempt = 1; ; attempt++) {
-      let recordCount = 0
-      const batches = scanLog(kernel, input.bytes.read, { ...scanOptions, from: resumeAt })
-      let next = await batches.next()
-      for (; !next.done; next = await batches.next()) {
-        lastZxid = zxidAt(next.value, next.value.count - 1)
-        recordCount += next.value.count
-        yield { kind: 'records', log, ...next.value }
-      }
-
-      const end = next.value
-      const endFields = { kind: 'end', log, end, lastZxid } as const
-      // A further attempt starts at the partial record, so any record that it reads shows that the write has finished.
-      const wasRecordCompleted = attempt > 1 && recordCount > 0
-      if (wasRecordCompleted) {
-        yield { ...endFields, tail: 'padding', findings: [] }
-        return
-      }
-      const decompressionProblem = input.bytes.broken()
-      if (decompressionProblem !== null) {
-        yield { ...endFields, tail: 'damaged', findings: [decompressionFinding(log.file, decompressionProblem, end)] }
-        return
-      }
-
-      const tail = tailOf(end)
-      const canReread = input.isPlainFile && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS
-      const mayBeIncomplete = !isCleanTail(tail) && canReread && mayBeWriteInProgress(end)
-      const mayStillGrow = mayBeIncomplete && (await input.mayHaveGrown())
-      if (!mayStillGrow) {
-        const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
-        yield { ...endFields, tail, findings }
-        return
-      }
-
-      await input.waitForWriter(signal)
-      if (end.kind === 'records') resumeAt = { header: end.header, offset: end.offset, lastZxid: lastZxid ?? -1n }
-      await input.reopenAt(resumeAt?.offset ?? 0, signal)
+  await using input = new LogInput(log, source, progress)
+  startReading(progress, log.file, source)
+  const scanOptions = input.scanOptions(pass, juteMaxbuffer)
+  let lastZxid: bigint | null = null
+  let resumeAt: ScanPosition | undefined
+  for (let attempt = 1; ; attempt++) {
+    let recordCount = 0
+    const batches = scanLog(kernel, input.bytes.read, { ...scanOptions, from: resumeAt })
+    let next = await batches.next()
+    for (; !next.done; next = await batches.next()) {
+      lastZxid = zxidAt(next.value, next.value.count - 1)
+      recordCount += next.value.count
+      yield { kind: 'records', log, ...next.value }
     }
-  } finally {
-    await input.close()
+
+    const end = next.value
+    const endFields = { kind: 'end', log, end, lastZxid } as const
+    // A further attempt starts at the partial record, so any record that it reads shows that the write has finished.
+    const wasRecordCompleted = attempt > 1 && recordCount > 0
+    if (wasRecordCompleted) {
+      yield { ...endFields, tail: 'padding', findings: [] }
+      return
+    }
+    const decompressionProblem = input.bytes.broken()
+    if (decompressionProblem !== null) {
+      yield { ...endFields, tail: 'damaged', findings: [decompressionFinding(log.file, decompressionProblem, end)] }
+      return
+    }
+
+    const tail = tailOf(end)
+    const canReread = input.isPlainFile && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS
+    const mayBeIncomplete = !isCleanTail(tail) && canReread && mayBeWriteInProgress(end)
+    const mayStillGrow = mayBeIncomplete && (await input.mayHaveGrown())
+    if (!mayStillGrow) {
+      const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
+      yield { ...endFields, tail, findings }
+      return
+    }
+
+    await input.waitForWriter(signal)
+    if (end.kind === 'records') resumeAt = { header: end.header, offset: end.offset, lastZxid: lastZxid ?? -1n }
+    await input.reopenAt(resumeAt?.offset ?? 0, signal)
   }
 }

@@ -5,7 +5,7 @@
 
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import type { Finding } from '../../support/finding.ts'
-import { type ReplayProof, startReplay } from '../../tree/replay.ts'
+import { startReplay } from '../../tree/replay.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { type LogFile, logsFrom } from '../data-files.ts'
 import { judgedInChain } from '../startup/replaced-damage.ts'
@@ -44,7 +44,7 @@ export async function replayLogs(
 
   const sources = [snapshot?.file ?? '', ...logs.map(({ file }) => file)]
   const stopped = nextZxid !== null
-  return { logs, used: [...replay.usedLogs], sources, proof: replay.proof(), findings, stopped, nextZxid }
+  return { logs, used: [...replay.usedLogs], sources, proof: replay.run.proof(), findings, stopped, nextZxid }
 }
 
 /** Applies batches to the tree, checks the order of their zxids, and notes which logs contribute transactions. */
@@ -52,7 +52,7 @@ class LogReplay {
   readonly usedLogs = new Set<LogFile>()
   private readonly tree: Tree
   private readonly logs: readonly LogFile[]
-  private readonly run: ReturnType<typeof startReplay>
+  readonly run: ReturnType<typeof startReplay>
   private readonly countIncluded: (batch: LogBatch) => number
   private readonly order: OrderCheck
   private appliedTxns = 0
@@ -85,9 +85,5 @@ class LogReplay {
   /** Omits notes, such as those about gaps that the snapshot covers. */
   takeOrderFindings(): readonly Finding[] {
     return this.order.endOfFile().filter(({ severity }) => severity !== 'info')
-  }
-
-  proof(): ReplayProof {
-    return this.run.proof()
   }
 }

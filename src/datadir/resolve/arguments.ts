@@ -19,11 +19,7 @@ interface ClassifiedArguments {
 export function classifyArguments({ directory, config }: LayoutOptions): ClassifiedArguments {
   if (directory === undefined || directory === config) {
     if (config !== undefined) return { directory: undefined, explicitConfig: namedConfig(config) }
-    throw new ZkopsError(
-      'usage',
-      'no data directory specified: pass it as the argument, or pass the zoo.cfg with --config',
-      { missing: 'files' },
-    )
+    throw noDirectoryError()
   }
 
   if (statOrThrow(directory).isDirectory()) {
@@ -40,6 +36,11 @@ export function classifyArguments({ directory, config }: LayoutOptions): Classif
     return { directory: dirname(directory), explicitConfig: config === undefined ? undefined : namedConfig(config) }
   }
   return { directory: undefined, explicitConfig: configArgument(directory) }
+}
+
+export function noDirectoryError(): ZkopsError {
+  const message = 'no data directory specified: pass it as the argument, or pass the zoo.cfg with --config'
+  return new ZkopsError('usage', message, { missing: 'files' })
 }
 
 /** Reads an argument that is neither a directory nor one of a server's data files as a configuration. */

@@ -27,7 +27,7 @@ import { restartEnv } from '../install/verify.ts'
 import type { JobChange } from '../member/rehearse.ts'
 import { continuedRecovery } from '../recover/deployment.ts'
 import { impliedRelease } from '../recover/draft.ts'
-import { requireOthersFenced } from '../recover/fence.ts'
+import { requireFenced, unstoppableRefusal } from '../recover/fence.ts'
 import { generateMembers } from '../recover/generate.ts'
 import { type SurvivingServer, type WantedMembers, wantedMembers } from '../recover/members.ts'
 import { type DataSource, planNewEnsemble } from '../recover/new-ensemble.ts'
@@ -87,7 +87,7 @@ async function openSurvivors(install: InstallOptions, acceptLoss: boolean): Prom
   const { reachedSites, failures } = await openSites(work)
   throwIfRefused(contradictionRefusal([...failures.values()]))
   const survivors = reachedSites.filter(({ survey }) => (survey.files.config?.status ?? 'missing') !== 'missing')
-  await requireOthersFenced(target, survivors.map(idOfSite), install)
+  await requireFenced(target, survivors.map(idOfSite), install, unstoppableRefusal)
   const onlyCopy = onlyCopyRefusal(survivors, null)
   if (!acceptLoss) throwIfRefused(onlyCopy)
   for (const site of survivors) throwIfRefused(siteRefusal(site, survivors, null))
@@ -135,7 +135,7 @@ async function planRestore(
     snapshot: join(request.output, 'version-2', draft.name),
     isFromSurvivors: false,
     write: () => parts.write(members, [{ subdirectory: '', files: [] }]),
-    requireFenced: () => requireOthersFenced(target, survivorIds, install),
+    requireFenced: () => requireFenced(target, survivorIds, install, unstoppableRefusal),
   }
   const lost = target.servers.map(({ id }) => id).filter((id) => !survivorIds.includes(id))
   const recovery = { generated, members, tree: draft, release, bundle, accepted: parts.epoch!.accepted, lost }

@@ -1,11 +1,12 @@
 /* Compares the transaction logs of each pair of members, record by record. */
 
-import { listLogs } from '../../datadir/data-files.ts'
+import { hasLogEntries, listLogs } from '../../datadir/data-files.ts'
 import type { ReadOptions } from '../../datadir/read/read-logs.ts'
 import type { Finding } from '../../support/finding.ts'
 import { noProgress } from '../../support/progress.ts'
 import type { DataVerdict } from '../../tree/verdict/verdict.ts'
 import { type CompareLogsResult, compareLogs } from '../log/diff/compare.ts'
+import { treePairOf } from './compare/tree-findings.ts'
 import type { ComparedMember, MemberPair } from './compare.ts'
 import type { MemberEpochs } from './epoch/inspect.ts'
 import { withoutDeadBranches } from './snapshot-sync.ts'
@@ -32,7 +33,8 @@ export async function comparePairs(
 
   for (const [i, a] of membersWithLogs.entries()) {
     for (const b of membersWithLogs.slice(i + 1)) {
-      const sameAt = zxidOfEqualTrees(members.indexOf(a), members.indexOf(b), treeVerdict)
+      const trees = treePairOf(members.indexOf(a), members.indexOf(b), treeVerdict)
+      const sameAt = trees?.verdict === 'same' ? trees.zxid : undefined
       const sideOf = ({ location }: ComparedMember) => ({ where: location.logs, data: location.snapshots, sameAt })
       const logs = await compareLogs([sideOf(a), sideOf(b)], { ...options, progress: noProgress })
       pairs.push({ a, b, logs: withoutDeadBranches(logs) })
@@ -40,13 +42,6 @@ export async function comparePairs(
     }
   }
   return { pairs, findings }
-}
-
-/** Undefined unless the two trees are known to be the same. The verdict names each member by its index. */
-function zxidOfEqualTrees(index: number, otherIndex: number, { pairs }: DataVerdict) {
-  const names = [`${index}`, `${otherIndex}`]
-  const pair = pairs.find(({ a, b }) => names.includes(a) && names.includes(b))
-  return pair?.verdict === 'same' ? pair.zxid : undefined
 }
 
 /** Gaps and copies are omitted, because log verify reports them once per log. */
@@ -62,8 +57,7 @@ function addDiffFindings(findings: Finding[], logs: CompareLogsResult): void {
 }
 
 export async function holdsLogs({ location }: MemberEpochs): Promise<boolean> {
-  const { logs, logNamedDirectories } = await listLogs(location.logs)
-  return logs.length + logNamedDirectories.length > 0
+  return hasLogEntries(await listLogs(location.logs))
 }
 
 /** A member that was just synced by a snapshot has no log. If it is as current as the others, this is only a note. */

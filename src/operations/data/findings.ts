@@ -36,7 +36,6 @@ export const DATA_FINDINGS = {
   },
 } satisfies FindingCatalogue
 
-/** Findings of data purge. */
 export const PURGE_FINDINGS = {
   'purge.bad-snapshot': {
     summary: 'A snapshot is not counted toward the retention limit.',

@@ -22,7 +22,7 @@ import { nearestExisting } from '../../config/files/devices.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { foreignError, whyForeign } from '../../datadir/installation/passed-files.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
-import { namedConfig } from '../../datadir/resolve/arguments.ts'
+import { namedConfig, noDirectoryError } from '../../datadir/resolve/arguments.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { runningServer } from '../../datadir/running-server.ts'
 import { refuseRepository } from '../../input/directories.ts'
@@ -63,13 +63,7 @@ export async function planInit(options: InitOptions): Promise<Change> {
   const { config, myid, role } = options
   const configuredPaths = config === undefined ? undefined : namedConfig(config)
   const dataDir = options.directory ?? configuredPaths?.dataDir
-  if (dataDir === undefined) {
-    throw new ZkopsError(
-      'usage',
-      'no data directory specified: pass it as the argument, or pass the zoo.cfg with --config',
-      { missing: 'files' },
-    )
-  }
+  if (dataDir === undefined) throw noDirectoryError()
   const logDir = options.logDir ?? configuredPaths?.dataLogDir ?? dataDir
   const roots = [...new Set([dataDir, logDir])]
   for (const root of roots) {

@@ -72,6 +72,6 @@ export async function restoreTree(
 }
 
 /** A new log disk has no version-2 until a server starts on it, so a missing directory counts as empty. */
-async function listMemberLogs({ logs }: MemberDirectories): Promise<readonly LogFile[]> {
+export async function listMemberLogs({ logs }: MemberDirectories): Promise<readonly LogFile[]> {
   return (await listLogs(logs).catch(ignoreCodes('input.missing')))?.logs ?? []
 }

@@ -9,6 +9,7 @@ import { listDirectory, snapshotsIn } from '../../datadir/startup/listing.ts'
 import { confirmRemoved } from '../../io/confirm.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import type { Applied } from '../../support/change.ts'
+import { NOTHING_APPLIED } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { unlink } from '../../support/owner/fs.ts'
 
@@ -63,10 +64,5 @@ export async function deleteFiles(
   }
   const anchorExists = snapshotsIn(listDirectory(location.snapshots), true).some(({ file }) => file === anchor.file)
   const detail = `${basename(anchor.file)} and the logs after it were read in full before the purge and still exist`
-  return {
-    stepsDone: done,
-    verified: [{ check: 'retention window', ok: anchorExists, detail }],
-    journal: null,
-    undo: null,
-  }
+  return { ...NOTHING_APPLIED, stepsDone: done, verified: [{ check: 'retention window', ok: anchorExists, detail }] }
 }

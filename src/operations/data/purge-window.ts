@@ -7,6 +7,7 @@ import { zxidAtTime } from '../../datadir/startup/zxid-times.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
+import { makeFinding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { gapBetween, type ZxidGap } from '../log/repair/chain.ts'
 import type { VerifyLogResult } from '../log/verify.ts'
@@ -78,14 +79,9 @@ function badSnapshotFinding(snapshot: SnapshotFile, { result, isIntact }: Examin
   const isLoadable = isIntact && result.verdict === 'valid' && result.serverAccepts
   if (isLoadable && nameMismatch === undefined) return undefined
   const cause = nameMismatch ?? result.findings[0]
-  const message = cause?.message ?? 'a server cannot load it'
-  return {
-    code: 'purge.bad-snapshot',
-    severity: 'warning',
-    message: `not counted as a valid snapshot: ${message}`,
-    file: snapshot.file,
-    remedy: `For details, run: zkops snapshot verify ${quoted(snapshot.file)}`,
-  }
+  const message = `not counted as a valid snapshot: ${cause?.message ?? 'a server cannot load it'}`
+  const remedy = `For details, run: zkops snapshot verify ${quoted(snapshot.file)}`
+  return makeFinding('purge.bad-snapshot', 'warning', message, { file: snapshot.file, remedy })
 }
 
 /** Refuses a purge if a log that is kept is damaged. */

@@ -2,7 +2,6 @@
 
 import { basename } from 'node:path'
 import { currentBundles } from '../../change/files/undo-state.ts'
-import { listLogs } from '../../datadir/data-files.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { readMemberFiles } from '../../datadir/member-files.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
@@ -11,9 +10,8 @@ import { DEFAULT_JUTE_MAXBUFFER, payloadLimit } from '../../formats/txnlog/scan.
 import { counterOf } from '../../formats/zxid.ts'
 import type { MemberLocation } from '../../input/member/open.ts'
 import { maxOf } from '../../support/bigint.ts'
-import { ignoreCodes } from '../../support/errors.ts'
 import type { TaskContext } from '../../support/progress.ts'
-import { type MemberTree, readMemberTree } from './member-tree.ts'
+import { listMemberLogs, type MemberTree, readMemberTree } from './member-tree.ts'
 
 /** Throws `input.*` and `server.*`. */
 export async function storedDataOf(location: MemberLocation, context: TaskContext): Promise<StoredData> {
@@ -48,15 +46,15 @@ function lastTransactionOf({ znodes }: MemberTree): bigint {
 
 /** Why the member may have lost transactions. A restored older copy, or a log cut between records, is not detected. */
 async function lossSignOf(
-  { directory, logs }: MemberLocation,
-  { restored }: MemberTree,
+  { directory }: MemberLocation,
+  { location, restored }: MemberTree,
   juteMaxbuffer: number,
 ): Promise<string | undefined> {
   const repairedFiles = (await currentBundles(directory, ['new'])).flatMap(({ entries }) => entries)
   const replacedLog = repairedFiles.find(({ target, old }) => old !== null && basename(target).startsWith('log.'))
   if (replacedLog !== undefined) return `its ${basename(replacedLog.target)} needed a repair`
   if (restored?.isIntact === false) return 'its logs are damaged or have a gap'
-  const newestLog = (await listLogs(logs).catch(ignoreCodes('input.missing')))?.logs.at(-1)
+  const newestLog = (await listMemberLogs(location)).at(-1)
   if (newestLog === undefined) return undefined
   const ends = await logEnds(newestLog.file, payloadLimit(juteMaxbuffer))
   if (ends === undefined) return `its ${basename(newestLog.file)} ends in an incomplete record`

@@ -70,10 +70,13 @@ async function repairMember({ member, input, options }: MemberSubject, request: 
     const { findings } = await diagnose({ ...repairOptions, ...(await memberToExamine(input, undefined)) })
     if (findings.some(forbidsStop)) return saveTree(request)
   }
-  const separatesHistories = remedy === 'data.set-aside' || remedy === 'data.resync-others'
-  if (separatesHistories) {
-    const { planHistoryRepair } = await import('./histories.ts')
-    return withLogin(member.live, request, (live) => planHistoryRepair(repairOptions, { ...member, live }))
+  if (remedy === 'data.resync-others') {
+    const { planResyncOthers } = await import('./resync-others.ts')
+    return withLogin(member.live, request, (live) => planResyncOthers(repairOptions, { ...member, live }))
+  }
+  if (remedy === 'data.set-aside') {
+    const { planSetAside } = await import('./set-aside.ts')
+    return withLogin(member.live, request, (live) => planSetAside(repairOptions, { ...member, live }))
   }
   const { planMemberRepair } = await import('./outage.ts')
   return withLogin(member.live, request, (live) => planMemberRepair(repairOptions, { ...member, live }))

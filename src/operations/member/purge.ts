@@ -1,4 +1,5 @@
 /* Purges a member's files through its `exec`. The server keeps running, and nothing is written, so the disk may be full. */
+
 import { dirname } from 'node:path'
 import { accessRefusal } from '../../change/member/edit-refusal.ts'
 import { runOnHost } from '../../change/member/host.ts'
@@ -7,7 +8,7 @@ import type { TargetHosts } from '../../config/inventory/target.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { isLocalHost } from '../../hosts/member-host.ts'
 import { NEEDS_HOSTS } from '../../support/advice.ts'
-import { type Applied, makePlan, refusedPreview } from '../../support/change.ts'
+import { type Applied, makePlan, NOTHING_APPLIED, refusedPreview } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { call } from '../../support/shell-words.ts'
 import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts'
@@ -61,12 +62,8 @@ export async function planMemberPurge(
     ]
     await runOnHost(host, { lines }, signal)
     const detail = `${anchor} and the logs after it were read in full before the purge`
-    return {
-      stepsDone: targets.length,
-      verified: [{ check: 'retention window', ok: true, detail }],
-      journal: null,
-      undo: null,
-    }
+    const verified = [{ check: 'retention window', ok: true, detail }]
+    return { ...NOTHING_APPLIED, stepsDone: targets.length, verified }
   }
   return { ...change, plan, apply }
 }

@@ -22,8 +22,11 @@ export interface WritesExport {
 }
 
 /** The file is not in the current directory, because it may hold secrets, and the user has not asked for it. */
-function unusedFile(id: number, { znodes }: MemberTree): string {
-  const name = join(stateDirectory('exports'), `server-${id}-${znodes.zxid.toString(16)}`)
+function exportFileOf(id: number, { znodes }: MemberTree): string {
+  return unusedFile(join(stateDirectory('exports'), `server-${id}-${znodes.zxid.toString(16)}`))
+}
+
+export function unusedFile(name: string): string {
   let file = `${name}.jsonl`
   for (let n = 2; existsSync(file); n++) file = `${name}-${n}.jsonl`
   return file
@@ -36,7 +39,7 @@ export function exportOfWrites(
   paths: readonly string[],
   work: ReadOptions,
 ): WritesExport {
-  const file = unusedFile(id, tree)
+  const file = exportFileOf(id, tree)
   const hasUpdates = paths.some((path) => {
     const { version, aversion } = tree.znodes.get(path)!
     return version !== 0 || aversion !== 0
@@ -47,7 +50,7 @@ export function exportOfWrites(
 
 /** Plans the export of all znodes, for a member that could not be compared with the leader. */
 export function exportOfTree(id: number, tree: MemberTree, work: ReadOptions): WritesExport {
-  const file = unusedFile(id, tree)
+  const file = exportFileOf(id, tree)
   const advice = `to look for lost writes, run: zkops znode import ${quoted(file)} --dry-run`
   return { file, advice, write: () => save(id, tree, file, undefined, work) }
 }

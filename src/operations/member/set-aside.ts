@@ -3,7 +3,6 @@
  * this member has can be reviewed and imported later.
  */
 
-import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { SET_ASIDE } from '../../change/member/join-gates.ts'
 import { LOSES_NOTHING, NOTHING_APPLIED, reversibleStep } from '../../support/change.ts'
@@ -13,22 +12,21 @@ import { applicationPaths } from '../data/member-tree.ts'
 import type { RepairOptions } from '../data/repair/repair.ts'
 import { readCopy } from './copy.ts'
 import { finishingFirst, repair } from './jobs.ts'
+import { planOnMember } from './phases.ts'
 import type { JobChange, MemberJob, MemberRequest, OpenedMember } from './rehearse.ts'
-import { exportMemberTree } from './save-writes.ts'
+import { exportMemberTree, unusedFile } from './save-writes.ts'
+
+export function planSetAside(userOptions: Partial<RepairOptions>, request: MemberRequest): Promise<JobChange> {
+  return planOnMember(setAsideJob(userOptions, request), { ...request, starts: false })
+}
 
 /** Creates the job that exports a member's tree to a new file in the current directory, and then empties the member. */
 export function setAsideJob(userOptions: Partial<RepairOptions>, request: MemberRequest): MemberJob {
-  const exportFile = unusedExportFile(request.id)
+  const exportFile = unusedFile(resolve(`saved-${request.id}`))
   const job = finishingFirst('data repair', { ...userOptions, remedy: SET_ASIDE }, (_, options) =>
     planEmptying(options, exportFile, request),
   )
   return { ...job, beforePut: (member) => exportTree(member, exportFile, request) }
-}
-
-function unusedExportFile(id: number): string {
-  let file = resolve(`saved-${id}.jsonl`)
-  for (let n = 2; existsSync(file); n++) file = resolve(`saved-${id}-${n}.jsonl`)
-  return file
 }
 
 /** Plans the repair that empties the member, and shows the export as its first step. */

@@ -9,27 +9,18 @@ import { idOf, isInQuorum, type ObservedMember, stateOf } from '../../net/observ
 import { type Refusal, refusal, throwIfRefused } from '../../support/change.ts'
 import type { InstallOptions } from '../install/hosts.ts'
 
-/** Throws `refused.running-server` if any old member serves, or one that is not a survivor runs. */
+/** Throws `refused.running-server` if `refusalOf` objects to an old member that runs. */
 export async function requireFenced(
   target: Target,
   survivorIds: readonly number[],
   install: InstallOptions,
+  refusalOf = fenceRefusal,
 ): Promise<void> {
   const { overview } = await observeFound({ target, findings: [] }, install)
-  throwIfRefused(fenceRefusal(overview.members, survivorIds))
+  throwIfRefused(refusalOf(overview.members, survivorIds))
 }
 
-/** The same for a restore, which also stops survivors that serve. */
-export async function requireOthersFenced(
-  target: Target,
-  survivorIds: readonly number[],
-  install: InstallOptions,
-): Promise<void> {
-  const { overview } = await observeFound({ target, findings: [] }, install)
-  throwIfRefused(unstoppableRefusal(overview.members, survivorIds))
-}
-
-/** Pure. */
+/** For a restore, which also stops survivors that serve. Pure. */
 export function unstoppableRefusal(members: readonly ObservedMember[], survivors: readonly number[]): Refusal | null {
   const running = otherRunningMember(members, survivors)
   if (running === undefined) return null

@@ -2,6 +2,7 @@
 
 import { ascending, hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { makeFinding } from '../../../support/finding.ts'
 import type { CompareDataResult } from '../compare.ts'
 
 /** The findings that assume that all members stopped together. */
@@ -31,12 +32,5 @@ function prefixFinding(rows: CompareDataResult['directories'], message: string):
   const row = rows.findLast(({ tail }) => tail !== null)
   if (!row?.tail) return { code: 'compare.prefix', severity: 'info', message }
   const { directory, tail } = row
-  return {
-    code: 'compare.tail',
-    severity: 'info',
-    message,
-    file: directory,
-    zxid: tail.fromZxid,
-    evidence: { ...tail },
-  }
+  return makeFinding('compare.tail', 'info', message, { file: directory, zxid: tail.fromZxid, evidence: { ...tail } })
 }

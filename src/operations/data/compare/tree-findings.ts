@@ -2,18 +2,21 @@
 
 import { hex64 } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
+import type { DataVerdict } from '../../../tree/verdict/verdict.ts'
 import type { ComparedMember } from '../compare.ts'
 import { compareFinding } from '../findings.ts'
 import type { MemberTree } from '../member-tree.ts'
 import type { ChoiceEvidence } from './choose.ts'
 import { exclusiveFinding } from './exclusive.ts'
 
-export function treesDiffer(member: number, other: number, { compared }: ChoiceEvidence): boolean {
+export function treePairOf(member: number, other: number, { pairs }: DataVerdict) {
   // The verdict names each member by its index, as a string.
   const names = [`${member}`, `${other}`]
-  return compared.verdict.pairs.some(
-    ({ a, b, verdict }) => verdict === 'different' && names.includes(a) && names.includes(b),
-  )
+  return pairs.find(({ a, b }) => names.includes(a) && names.includes(b))
+}
+
+export function treesDiffer(member: number, other: number, { compared }: ChoiceEvidence): boolean {
+  return treePairOf(member, other, compared.verdict)?.verdict === 'different'
 }
 
 export function treeFindings({ members, compared }: ChoiceEvidence, chosen: number | undefined): readonly Finding[] {

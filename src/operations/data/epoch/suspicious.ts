@@ -78,10 +78,7 @@ function currentAheadFindings({ location, files, reach }: JudgedEpochs, others: 
 /** Reports an acceptedEpoch that is more than one above the acceptedEpoch of every other member. */
 function acceptedAheadFindings(member: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
   const acceptedEpoch = numberIn(member.files.accepted)
-  const highestPeerEpoch = others.reduce(
-    (highestSoFar, other) => maxOf(highestSoFar, numberIn(other.files.accepted) ?? 0n),
-    0n,
-  )
+  const highestPeerEpoch = others.map((other) => numberIn(other.files.accepted) ?? 0n).reduce(maxOf, 0n)
   if (others.length === 0 || acceptedEpoch === null || acceptedEpoch <= highestPeerEpoch + 1n) return []
 
   const message = `acceptedEpoch ${acceptedEpoch} is higher than that of all other members (${highestPeerEpoch}): this member cannot join a leader elected without it ("Leaders epoch, … is less than accepted epoch, ${acceptedEpoch}")`

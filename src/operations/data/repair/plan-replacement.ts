@@ -9,7 +9,14 @@ import { planBuild } from '../../snapshot/build/build.ts'
 import { highestIntactZxid } from '../doctor/checks/log-chain.ts'
 import type { Examination } from '../doctor/examine.ts'
 import { namedZxids } from './named-zxids.ts'
-import { quarantineStep, type RepairPlan, refusedPlan, replacementChanges, writingPlan } from './plan.ts'
+import {
+  BUILD_IN_PLACE,
+  quarantineStep,
+  type RepairPlan,
+  refusedPlan,
+  replacementChanges,
+  writingPlan,
+} from './plan.ts'
 
 /** Replaces a broken chain with one snapshot of the state that a replay reaches. */
 export async function planRebuild(
@@ -21,15 +28,12 @@ export async function planRebuild(
   const planBuildInto = (output: string) =>
     planBuild({
       ...work,
+      ...BUILD_IN_PLACE,
       location: serverPaths.snapshots,
       logDir: serverPaths.logs,
-      at: {},
       output,
-      sessions: 'keep',
       zookeeper: settings.release.line,
-      compression: 'none',
       acceptLoss: true,
-      keepEpoch: true,
     })
   const change = await planBuildInto(join(stagingPath, 'built'))
   const { steps, loses: replayLoss, base } = change.plan

@@ -58,6 +58,9 @@ export function writingPlan(parts: Pick<RepairPlan, 'steps' | 'stageChanges'> & 
   }
 }
 
+/** The options with which a repair builds a snapshot of everything that the logs have. */
+export const BUILD_IN_PLACE = { at: {}, sessions: 'keep', compression: 'none', keepEpoch: true } as const
+
 /** A plan that only moves files. By default it loses nothing, and another fault may still prevent the start. */
 export function movingPlan(steps: readonly Step[], changes: readonly FileChange[]): RepairPlan {
   return writingPlan({ steps, mustStartCleanly: false, writes: false, stageChanges: async () => changes })

@@ -16,7 +16,7 @@ import { quoted } from '../../../support/shell-words.ts'
 import { planBuild } from '../../snapshot/build/build.ts'
 import { accessChecks } from '../access-check.ts'
 import { withStaging } from './apply.ts'
-import { replacementChanges } from './plan.ts'
+import { BUILD_IN_PLACE, replacementChanges } from './plan.ts'
 import type { SeedOptions } from './seed.ts'
 
 /** Plans a build from the logs alone, by passing an empty snapshot directory. */
@@ -25,18 +25,16 @@ export async function planBuildFromLogs(
   output: string,
 ): Promise<Change> {
   await using emptySnapshots = await temporaryDirectory('zkops-seed-')
-  const buildOptions = {
+  return await planBuild({
     ...work,
-    at: {},
+    ...BUILD_IN_PLACE,
+    location: emptySnapshots.directory,
+    logDir: location.logs,
     output,
-    sessions: 'keep',
     zookeeper,
-    compression: 'none',
     acceptLoss: false,
-    keepEpoch: true,
     allTheSame: `"zkops snapshot build ${quoted(location.logs)} --accept-loss --output DIR" builds a snapshot from the usable records anyway`,
-  } as const
-  return await planBuild({ ...buildOptions, location: emptySnapshots.directory, logDir: location.logs })
+  })
 }
 
 export async function applySeed(

@@ -39,13 +39,9 @@ function runFindings(a: Side, b: Side, runs: readonly OneSidedRun[]): Finding[] 
 }
 
 function formFinding(form: TxnForm, { fromZxid, toZxid, records }: Range): Finding {
-  return {
-    code: `diff.form-${form}` satisfies keyof typeof DIFF_FINDINGS,
-    severity: 'info',
-    message: `${FORMS[form]}: ${records} between ${hex64(fromZxid)} and ${hex64(toZxid)}; the transactions are equivalent`,
-    zxid: fromZxid,
-    evidence: { records, fromZxid, toZxid },
-  }
+  const code = `diff.form-${form}` satisfies keyof typeof DIFF_FINDINGS
+  const message = `${FORMS[form]}: ${records} between ${hex64(fromZxid)} and ${hex64(toZxid)}; the transactions are equivalent`
+  return makeFinding(code, 'info', message, { zxid: fromZxid, evidence: { records, fromZxid, toZxid } })
 }
 
 const FORMS: Readonly<Record<TxnForm, string>> = {

@@ -1,6 +1,5 @@
 import type { FindingCatalogue } from '../../../support/finding.ts'
 
-/** The findings of `log diff`. */
 export const DIFF_FINDINGS = {
   'diff.different-txn': {
     summary: 'The same zxid has two different transactions.',

@@ -7,7 +7,7 @@ import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import type { Loss } from '../../../support/change.ts'
 import { gapBetween, syncSnapshot, type ZxidGap } from './chain.ts'
 import type { DamagedTail } from './damaged-tail.ts'
-import type { RecordLocation, Run } from './run-types.ts'
+import type { RecordLocation } from './run-types.ts'
 import type { SalvagedLog } from './salvaged.ts'
 
 /** A gap and the records on both sides of it. */
@@ -18,20 +18,13 @@ export interface LocatedGap extends ZxidGap {
 
 /** Lists the gaps within and between the logs, in zxid order. */
 export function findGaps(salvaged: readonly SalvagedLog[]): LocatedGap[] {
-  const gaps: LocatedGap[] = []
-  let previous: { file: string; run: Run } | undefined
-  for (const { survey, chain } of salvaged) {
-    for (const run of chain) {
-      const { file } = survey.log
-      const gap = previous === undefined ? undefined : gapBetween(previous.run.lastZxid, run.firstZxid)
-      if (previous !== undefined && gap !== undefined) {
-        const left = { file: previous.file, record: previous.run.last }
-        gaps.push({ ...gap, left, right: { file, record: run.first } })
-      }
-      previous = { file, run }
-    }
-  }
-  return gaps
+  const runs = salvaged.flatMap(({ survey, chain }) => chain.map((run) => ({ file: survey.log.file, run })))
+  return runs.slice(1).flatMap(({ file, run }, i) => {
+    const previous = runs[i]!
+    const gap = gapBetween(previous.run.lastZxid, run.firstZxid)
+    if (gap === undefined) return []
+    return [{ ...gap, left: { file: previous.file, record: previous.run.last }, right: { file, record: run.first } }]
+  })
 }
 
 /** False if a snapshot sync explains the gap and it contains no damage. `snapshots` lists the available zxids. */

@@ -8,7 +8,7 @@
  */
 
 import type { ReadOptions } from '../../../datadir/read/read-logs.ts'
-import { hex64 } from '../../../support/bigint.ts'
+import { ascending, hex64 } from '../../../support/bigint.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { noProgress } from '../../../support/progress.ts'
@@ -58,9 +58,8 @@ const lastZxidOf = ({ chain }: SalvagedLog): bigint => chain.at(-1)?.lastZxid ??
 
 /** On a tie, a log with a regular name comes before a stray one, and then the log with more records comes first. */
 function byFirstZxid(a: SalvagedLog, b: SalvagedLog): number {
-  if (firstZxidOf(a) !== firstZxidOf(b)) return firstZxidOf(a) < firstZxidOf(b) ? -1 : 1
   const strayOrder = Number(a.survey.log.stray !== false) - Number(b.survey.log.stray !== false)
-  return strayOrder === 0 ? countRecords(b) - countRecords(a) : strayOrder
+  return ascending(firstZxidOf(a), firstZxidOf(b)) || strayOrder || countRecords(b) - countRecords(a)
 }
 
 function countRecords({ chain }: SalvagedLog): number {

@@ -104,13 +104,9 @@ class WideningBuckets {
 }
 
 function addToBucket(into: Map<number, Counts>, key: number, counts: Counts): void {
-  const bucket = into.get(key)
-  if (bucket === undefined) {
-    into.set(key, counts)
-  } else {
-    bucket.txns += counts.txns
-    bucket.bytes += counts.bytes
-  }
+  const bucket = into.getOrInsert(key, { txns: 0, bytes: 0 })
+  bucket.txns += counts.txns
+  bucket.bytes += counts.bytes
 }
 
 function storedWidthAt(widthIndex: number): number {

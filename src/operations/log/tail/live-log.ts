@@ -8,7 +8,7 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { LogFile } from '../../../datadir/data-files.ts'
-import type { LogBatch, LogDone } from '../../../datadir/read/read-logs.ts'
+import type { LogBatch, LogDone, ReadOptions } from '../../../datadir/read/read-logs.ts'
 import { recordIndex } from '../../../datadir/read/record-table.ts'
 import { FIRST_FREE, type Kernel, TABLE_ROWS, Window } from '../../../formats/kernel/kernel.ts'
 import { STOP, type StopKind } from '../../../formats/kernel/stop.ts'
@@ -21,11 +21,8 @@ import { tailOf } from '../../../formats/txnlog/tail.ts'
 import { type GrowingFile, openGrowing } from '../../../io/growing-file.ts'
 import { interrupted, ZkopsError } from '../../../support/errors.ts'
 
-export interface LiveLogOptions {
+export interface LiveLogOptions extends Pick<ReadOptions, 'juteMaxbuffer' | 'signal'> {
   readonly kernel: Kernel
-  /** The servers' `jute.maxbuffer` in bytes. */
-  readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
 }
 
 /**

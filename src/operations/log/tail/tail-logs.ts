@@ -65,20 +65,16 @@ export async function* tailLogs(options: TailLogOptions): AsyncGenerator<DumpBat
  */
 async function* followLogs(options: TailLogOptions): AsyncGenerator<DumpBatch | TailNote> {
   await requireFollowable(options)
-  const follower = new Follower(await logLocation(options.location), options)
-  try {
-    yield* follower.start()
-    let pauseMs = FIRST_PAUSE_MS
-    for (;;) {
-      for await (const part of follower.poll()) {
-        pauseMs = FIRST_PAUSE_MS
-        yield part
-      }
-      await sleep(pauseMs, undefined, { signal: options.signal })
-      pauseMs = Math.min(pauseMs * 2, MAX_PAUSE_MS)
+  using follower = new Follower(await logLocation(options.location), options)
+  yield* follower.start()
+  let pauseMs = FIRST_PAUSE_MS
+  for (;;) {
+    for await (const part of follower.poll()) {
+      pauseMs = FIRST_PAUSE_MS
+      yield part
     }
-  } finally {
-    follower.close()
+    await sleep(pauseMs, undefined, { signal: options.signal })
+    pauseMs = Math.min(pauseMs * 2, MAX_PAUSE_MS)
   }
 }
 
@@ -214,7 +210,7 @@ class Follower {
     }
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.current?.close()
   }
 }

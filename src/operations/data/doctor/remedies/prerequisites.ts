@@ -8,7 +8,7 @@ import { statOf } from '../../../../datadir/resolve/stores.ts'
 import { readOptionsOf } from '../../../../datadir/startup/judge-snapshot.ts'
 import { allocatedBytesOf } from '../../../../io/disk-size.ts'
 import { isReadOnlyView, mountOf } from '../../../../io/mounts.ts'
-import { isKind } from '../../../../support/errors.ts'
+import { ignoreKinds } from '../../../../support/errors.ts'
 import { plural } from '../../../../support/plural.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import { planPurge } from '../../purge.ts'
@@ -129,13 +129,8 @@ async function purgedFiles(
   { serverPaths, options }: RemedyContext,
 ): Promise<readonly Stats[]> {
   const location = { directory: serverPaths.dataDir, logDir: serverPaths.logs }
-  try {
-    const { plan } = await planPurge({ ...location, keep, ...readOptionsOf(options) })
-    const files = plan.steps.flatMap(({ target }) => statOf(target) ?? [])
-    // A file that an undo bundle links to stays on the disk.
-    return files.filter(({ dev, nlink }) => dev === device && nlink === 1)
-  } catch (error) {
-    if (isKind(error, 'input') || isKind(error, 'refused')) return []
-    throw error
-  }
+  const purge = await planPurge({ ...location, keep, ...readOptionsOf(options) }).catch(ignoreKinds('input', 'refused'))
+  const files = purge?.plan.steps.flatMap(({ target }) => statOf(target) ?? []) ?? []
+  // A file that an undo bundle links to stays on the disk.
+  return files.filter(({ dev, nlink }) => dev === device && nlink === 1)
 }
