@@ -190,6 +190,6 @@ export function diffOf({ file, bytes, before }: Draft): readonly FileDiff[] {
   return before === null ? [] : [{ file, before: redactedLines(before), after: redactedLines(bytes) }]
 }
 
-function redactedLines(bytes: Uint8Array): readonly string[] {
+export function redactedLines(bytes: Uint8Array): readonly string[] {
   return redactConfigLines(Buffer.from(bytes).toString('utf8').replace(/\n$/, '').split('\n'))
 }

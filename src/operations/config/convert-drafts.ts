@@ -13,7 +13,7 @@ import type { Converted } from './convert-findings.ts'
 export function textOf(file: string | undefined): string | null {
   if (file === undefined) return null
   const bytes = readBytes(file)
-  return isProblem(bytes) ? null : Buffer.from(bytes).toString('utf8')
+  return isProblem(bytes) ? null : bytes.toString()
 }
 
 /** A separate output directory gets a complete set of files, so unchanged files are copied. */

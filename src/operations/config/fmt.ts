@@ -4,6 +4,7 @@ import {
   backupFileName,
   type FileDiff,
   type PlannedFiles,
+  redactedLines,
   restoreCommand,
   writeDraft,
 } from '../../change/files/write.ts'
@@ -14,7 +15,6 @@ import { readBytes } from '../../config/files/server-view.ts'
 import { formatConfig } from '../../config/format.ts'
 import { lastEntries, type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import { javaTrim } from '../../config/java/values.ts'
-import { redactConfigLines } from '../../config/shown-lines.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
 import { LOSES_NOTHING, makePlan, reversibleStep } from '../../support/change.ts'
 import { sha256 } from '../../support/sha256.ts'
@@ -70,7 +70,7 @@ function draftOf(file: string): Draft {
   const { properties } = member
   const bytes = formatConfig(properties)
   const keep = backupFileName(file, properties.bytes)
-  return { file, properties, bytes, keep, before: linesOf(properties.bytes), after: linesOf(bytes) }
+  return { file, properties, bytes, keep, before: redactedLines(properties.bytes), after: redactedLines(bytes) }
 }
 
 /** Verifies that the written file has the same settings as the old one. */
@@ -83,11 +83,4 @@ function hasSameSettings({ file, properties }: Draft): boolean {
 function serializedSettings(properties: PropertiesFile): string {
   const entries = [...lastEntries(properties).values()]
   return JSON.stringify(entries.map(({ key, value }) => [javaTrim(key), javaTrim(value)]))
-}
-
-/** For display. Comments are usually UTF-8, although servers read the file as Latin-1. */
-function linesOf(bytes: Uint8Array): readonly string[] {
-  const lines = Buffer.from(bytes).toString().split('\n')
-  if (lines.at(-1) === '') lines.pop()
-  return redactConfigLines(lines)
 }

@@ -1,6 +1,6 @@
 /* Finds the releases whose rules config lint applies if --zookeeper is not passed. */
 
-import { readdirSync, readlinkSync } from 'node:fs'
+import { readlinkSync } from 'node:fs'
 import type { Member } from '../../config/member.ts'
 import { type AssumedRelease, assumeRelease, inferRelease } from '../../config/newer-release.ts'
 import { nearestRelease } from '../../config/release.ts'
@@ -8,6 +8,7 @@ import { type LocalProcess, localServers } from '../../datadir/installation/proc
 import { isSamePath } from '../../datadir/resolve/stores.ts'
 import { versionsOfJars } from '../../hosts/installation/parse.ts'
 import { attempt } from '../../support/errors.ts'
+import { namesIn } from '../../support/file-status.ts'
 import { compareVersions, versionOf } from '../../support/version.ts'
 import type { LoadedFiles } from './lint-files.ts'
 
@@ -37,10 +38,8 @@ function versionsOfLocalServers(members: readonly Member[]): readonly string[] {
 
 /** The open files show the jar even if the class path has a wildcard or a link, but they are hidden from other users. */
 function versionOfProcess({ pid, words }: LocalProcess): readonly string[] {
-  const descriptors = attempt(() => readdirSync(`/proc/${pid}/fd`)) ?? []
-  const openFiles = descriptors.flatMap(
-    (descriptor) => attempt(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`)) ?? [],
-  )
+  const directory = `/proc/${pid}/fd`
+  const openFiles = namesIn(directory).flatMap((name) => attempt(() => readlinkSync(`${directory}/${name}`)) ?? [])
   const classPath = words.flatMap((word) => word.split(':'))
   const candidates = [openFiles, classPath].map((paths) => versionsOfJars(paths.flatMap(jarName)))
   return candidates.find((versions) => versions.length === 1) ?? []

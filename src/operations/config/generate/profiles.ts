@@ -9,7 +9,7 @@ import {
   type ProfilePart,
   profileOf,
 } from '../../../config/profiles/profile.ts'
-import { didYouMean } from '../../../support/did-you-mean.ts'
+import { suggestionFor } from '../../../support/did-you-mean.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { LIMITS, readTextFile } from '../../../support/limits.ts'
 import { templateFile, templateNames } from './templates.ts'
@@ -61,8 +61,7 @@ function profileFile(nameOrFile: string): string {
   if (isAbsolute(nameOrFile) || nameOrFile.includes('/') || nameOrFile.endsWith(EXTENSION)) return nameOrFile
   const file = templateFile(`profiles/${nameOrFile}${EXTENSION}`)
   if (file !== undefined) return file
-  const nearest = didYouMean(nameOrFile, profileNames())
   throw new ZkopsError('usage.unknown-profile', `unknown profile "${nameOrFile}"`, {
-    hint: nearest === undefined ? `Use one of ${profileNames().join(', ')}.` : `Did you mean ${nearest}?`,
+    hint: suggestionFor(nameOrFile, profileNames()) ?? `Use one of ${profileNames().join(', ')}.`,
   })
 }

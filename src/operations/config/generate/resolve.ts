@@ -31,16 +31,14 @@ const DEFAULT_LOG_DIR = '/var/lib/zookeeper-log'
 /** Throws `usage`, `input.*`. */
 export function resolveOptions(options: GenerateOptions): ResolvedOptions {
   const baseProfile = loadProfile(options.profile)
-  const requestedEnsemble = givenMembers(options)
-  const release = releaseFor(options.zookeeper ?? requestedEnsemble.zookeeper ?? undefined)
-  const overrides = settingsOf([...requestedEnsemble.settings, ...options.set])
+  const wanted = givenMembers(options)
+  const release = releaseFor(options.zookeeper ?? wanted.zookeeper ?? undefined)
+  const overrides = settingsOf([...wanted.settings, ...options.set])
   const isTlsOnly = overrides.get('clientPort') === ''
   if (isTlsOnly) overrides.delete('clientPort')
   const profile =
     options.superuser === undefined ? baseProfile : withReconfig(baseProfile, options.superuser, release, overrides)
-  const members = newMembers(
-    requestedEnsemble.members.map((member) => withClientPorts(member, isTlsOnly, options.adopted)),
-  )
+  const members = newMembers(wanted.members.map((member) => withClientPorts(member, isTlsOnly, options.adopted)))
 
   const defaultLogDir = profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR
   const logDir = options.logDir ?? defaultLogDir
@@ -60,13 +58,7 @@ export function resolveOptions(options: GenerateOptions): ResolvedOptions {
   const hasPurgeJob = purgesByJob(options)
   const inputs = { profile, release, members, facts, metrics, hasPurgeJob, set: overrides, ...jvmOptionsOf(options) }
   checkHeap(inputs, options.extras.includes('compose') || options.extras.includes('kubernetes'))
-  return {
-    inputs,
-    wanted: requestedEnsemble,
-    paths,
-    dedicated,
-    zookeeperHome,
-  }
+  return { inputs, wanted, paths, dedicated, zookeeperHome }
 }
 
 function detectedHardware({ detect, detected }: GenerateOptions, { dataDir, logDir }: MemberPaths): Partial<Hardware> {

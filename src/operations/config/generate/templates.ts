@@ -10,8 +10,8 @@ import { renderTemplate } from '../../../support/template.ts'
 import { homeDirectory } from '../../../support/user.ts'
 
 /** The directory of the user's templates: `zkops/templates` in XDG_CONFIG_HOME. */
-function userTemplates(env = process.env): string {
-  return join(env.XDG_CONFIG_HOME || join(homeDirectory(), '.config'), 'zkops/templates')
+function userTemplates(): string {
+  return join(process.env.XDG_CONFIG_HOME || join(homeDirectory(), '.config'), 'zkops/templates')
 }
 
 export const EXTRAS = ['compose', 'kubernetes', 'prometheus', 'nagios', 'cron', 'timer'] as const
@@ -62,7 +62,6 @@ export function templateFile(name: string): string | undefined {
     .find((file) => existsSync(file))
 }
 
-/** Lists the files in a template directory. */
 export function templateNames(directory: string): readonly string[] {
   const names = templateRoots().flatMap((root) => {
     const path = join(root, directory)

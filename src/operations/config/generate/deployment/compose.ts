@@ -2,6 +2,7 @@
 
 import { dirname, join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
+import { call } from '../../../../support/shell-words.ts'
 import { repositoryOf } from '../extras/backup-jobs.ts'
 import { COMPOSE_FILE, portVariable, type Service, servicesIn } from '../extras/compose-file.ts'
 import { jobSteps } from '../extras/job-steps.ts'
@@ -21,7 +22,6 @@ import {
   type PendingJobs,
   retireStep,
   rollStep,
-  shell,
   stepIf,
   volumeSteps,
 } from './deployment.ts'
@@ -41,7 +41,7 @@ export class ComposeDeployment implements Deployment {
     this.#inputs = inputs
     this.#oldServices = servicesIn(output.before)
     this.#newServices = servicesIn(output.after)
-    this.#compose = shell('docker', 'compose', '-f', join(output.directory, COMPOSE_FILE))
+    this.#compose = call('docker', 'compose', '-f', join(output.directory, COMPOSE_FILE))
 
     const lists = serverLists(output, generated)
     const [firstService] = this.#newServices.values()
@@ -69,7 +69,7 @@ export class ComposeDeployment implements Deployment {
       ...(backup === undefined ? [] : repositoryOf(backup).args),
       ...(mailTo === undefined ? [] : ['--mail-to', mailTo]),
     ]
-    const command = shell('zkops', 'config', 'generate', ...flags, '--output', join(directory, 'jobs'))
+    const command = call('zkops', 'config', 'generate', ...flags, '--output', join(directory, 'jobs'))
     return [`Generate the jobs for the engine's host: ${command}`, ...otherSteps]
   }
 
@@ -180,7 +180,7 @@ export class ComposeDeployment implements Deployment {
   }
 
   #checkStep(): string {
-    return `Check it: ${shell('zkops', 'health', 'check', ...this.target)}`
+    return `Check it: ${call('zkops', 'health', 'check', ...this.target)}`
   }
 
   #upCommand(wait: boolean): string {
@@ -197,8 +197,8 @@ export class ComposeDeployment implements Deployment {
 
   /** The command "true" replaces the server, so start.sh only prepares the volumes. */
   #prepareCommand(ids: readonly number[], envAssignment: string): string {
-    const services = shell(...this.#services(ids))
-    return `for s in ${services}; do ${this.#compose} run --rm --no-deps -e ${shell(envAssignment)} "$s" true; done`
+    const services = call(...this.#services(ids))
+    return `for s in ${services}; do ${this.#compose} run --rm --no-deps -e ${call(envAssignment)} "$s" true; done`
   }
 
   #services(ids: readonly number[]): string[] {

@@ -5,7 +5,7 @@
 
 import type { Release } from '../../../../config/release.ts'
 import { MAX_MEMBERS, votersOf } from '../../../../quorum/quorum.ts'
-import { quoted } from '../../../../support/shell-words.ts'
+import { call } from '../../../../support/shell-words.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import type { NewFile } from '../files.ts'
 import type { GenerateOptions } from '../generate.ts'
@@ -59,11 +59,6 @@ export interface Deployment {
   reconfigure(change: ListChange, commands: readonly string[]): string[]
   /** Installs the scheduled jobs. */
   jobSteps(jobs: PendingJobs): string[]
-}
-
-/** Quotes the words and joins them into a command line. */
-export function shell(...words: readonly (string | number)[]): string {
-  return words.map((word) => quoted(String(word))).join(' ')
 }
 
 /** Returns the step only if there are members that it applies to. */
@@ -155,6 +150,6 @@ export function survivesRestart(list: ServerList): boolean {
 
 /** A step that runs "zkops roll". */
 export function rollStep(purpose: string, list: ServerList, words: readonly string[]): string {
-  if (survivesRestart(list)) return `${purpose}, one member at a time: ${shell('zkops', 'roll', ...words)}`
-  return `${purpose}, which interrupts the service: ${shell('zkops', 'roll', ...words, '--accept', 'downtime')}`
+  if (survivesRestart(list)) return `${purpose}, one member at a time: ${call('zkops', 'roll', ...words)}`
+  return `${purpose}, which interrupts the service: ${call('zkops', 'roll', ...words, '--accept', 'downtime')}`
 }

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import { DEBIAN_HOME } from '../../../../config/jvm-env.ts'
+import { call } from '../../../../support/shell-words.ts'
 import { commandOn, copyAndRun, type Destination, installCommand, scriptCommand } from '../../install-command.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import { confFileNames, unitName } from '../files.ts'
@@ -20,7 +21,6 @@ import {
   retireStep,
   rollStep,
   serverNames,
-  shell,
   stepIf,
   survivesRestart,
 } from './deployment.ts'
@@ -193,7 +193,7 @@ export class HostDeployment implements Deployment {
   }
 
   #enableReconfigStep(): string {
-    return `Enable reconfig on the present members: ${shell('zkops', 'reconfig', 'enable', ...this.#selector())}`
+    return `Enable reconfig on the present members: ${call('zkops', 'reconfig', 'enable', ...this.#selector())}`
   }
 
   /** A command without a target would work on the default ensemble, which may be another one. */
@@ -212,7 +212,7 @@ export class HostDeployment implements Deployment {
 
   /** A new host for an existing id is treated like a member that lost its data: it must not vote before it has synced. */
   #takeOverCommand(server: GeneratedMember, ...after: readonly string[]): string {
-    const revokeFirstStart = shell('sudo', 'rm', '-f', `${server.paths.logDir ?? server.paths.dataDir}/initialize`)
+    const revokeFirstStart = call('sudo', 'rm', '-f', `${server.paths.logDir ?? server.paths.dataDir}/initialize`)
     const followUp = [revokeFirstStart, ...after].join(' && ')
     return scriptCommand({ ...this.#destination(server), script: 'install.sh', followUp })
   }
@@ -239,10 +239,10 @@ function installFilesCommand({ member, paths }: GeneratedMember, names: readonly
   const files = names.filter((name) => name !== unit).map((name) => `${directory}/${name}`)
   const commands: string[] = []
   if (files.length > 0) {
-    commands.push(shell('install', '-o', 'zookeeper', '-g', 'zookeeper', '-m', '640', ...files, paths.confDir))
+    commands.push(call('install', '-o', 'zookeeper', '-g', 'zookeeper', '-m', '640', ...files, paths.confDir))
   }
   if (names.includes(unit)) {
-    commands.push(shell('install', '-m', '644', `${directory}/${unit}`, UNIT_DIRECTORY), 'systemctl daemon-reload')
+    commands.push(call('install', '-m', '644', `${directory}/${unit}`, UNIT_DIRECTORY), 'systemctl daemon-reload')
   }
   return commands.map((command) => `sudo ${command}`).join(' && ')
 }

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import { INVENTORY_NAME } from '../../../../ensemble/inventory/find.ts'
+import { call } from '../../../../support/shell-words.ts'
 import {
   ARCHIVER_PATCH,
   archiverSource,
@@ -26,7 +27,6 @@ import {
   losingVote,
   type PendingJobs,
   retireStep,
-  shell,
   stepIf,
   survivesRestart,
   volumeSteps,
@@ -165,7 +165,7 @@ export class KubernetesDeployment implements Deployment {
   #acceptListCommand(): string {
     const fileFlag = (manifest: string): string => `-f ${this.#path(`kubernetes/${manifest}.yaml`)}`
     const otherFileFlags = MANIFESTS.filter((manifest) => manifest !== 'statefulset').map(fileFlag)
-    const setVariable = `${this.#kubectl} set env --local -o yaml ${fileFlag('statefulset')} ${shell(acceptVoters(this.to))}`
+    const setVariable = `${this.#kubectl} set env --local -o yaml ${fileFlag('statefulset')} ${call(acceptVoters(this.to))}`
     return `${this.#kubectl} apply ${otherFileFlags.join(' ')} && ${setVariable} | ${this.#kubectl} apply -f -`
   }
 
@@ -175,7 +175,7 @@ export class KubernetesDeployment implements Deployment {
     // The StatefulSet gets its new image only in the next step.
     const onlyCheck = ['--accept', 'same-container', '--dry-run']
     return [
-      `Check the upgrade: ${shell('zkops', 'roll', 'upgrade', '--to', release.name, ...this.target, ...onlyCheck)}`,
+      `Check the upgrade: ${call('zkops', 'roll', 'upgrade', '--to', release.name, ...this.target, ...onlyCheck)}`,
     ]
   }
 
@@ -188,7 +188,7 @@ export class KubernetesDeployment implements Deployment {
   }
 
   #checkStep(): string {
-    return `Check the ensemble: ${shell('zkops', 'health', 'check', ...this.target)}`
+    return `Check the ensemble: ${call('zkops', 'health', 'check', ...this.target)}`
   }
 
   /** Starts the archivers and the CronJobs. */
@@ -212,6 +212,6 @@ export class KubernetesDeployment implements Deployment {
   }
 
   #path(file: string): string {
-    return shell(join(this.#inputs.output.directory, file))
+    return call(join(this.#inputs.output.directory, file))
   }
 }

@@ -5,6 +5,7 @@ import { addressFlags } from '../../../../config/inventory/target.ts'
 import { finding } from '../../../../config/profiles/findings.ts'
 import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
+import { call } from '../../../../support/shell-words.ts'
 import { persistentInitializeFindings } from '../extras/compose.ts'
 import { firstStartFindings } from '../extras/first-start.ts'
 import type { NewFile } from '../files.ts'
@@ -12,7 +13,7 @@ import type { GenerateOptions } from '../generate.ts'
 import { checkMembership, type MembershipChange, OVERRIDE } from '../membership/check.ts'
 import { REINSTALL, type Rollout } from '../membership/judge-change.ts'
 import { ComposeDeployment } from './compose.ts'
-import { type Deployment, type DeploymentInputs, MIN_ROLLING_VOTERS, shell } from './deployment.ts'
+import { type Deployment, type DeploymentInputs, MIN_ROLLING_VOTERS } from './deployment.ts'
 import { HostDeployment } from './hosts.ts'
 import { type ContainerTarget, containerInventory } from './inventory.ts'
 import { KubernetesDeployment } from './kubernetes.ts'
@@ -150,7 +151,7 @@ function profileSteps({ output: { directory }, generated }: PlanInputs, options:
   const voters = generated.filter(({ member }) => member.line.role === 'participant')
   const downtime = voters.length < MIN_ROLLING_VOTERS ? ['--accept', 'downtime'] : []
   const jvmFlags = (options.jvmFlags ?? []).map((flag) => `--jvm-flag=${flag}`)
-  const command = shell('zkops', 'roll', 'config', directory, ...jvmFlags, ...inventoryFlags(options), ...downtime)
+  const command = call('zkops', 'roll', 'config', directory, ...jvmFlags, ...inventoryFlags(options), ...downtime)
   return [`Deploy zoo.cfg and the heap size: ${command}`]
 }
 

@@ -3,10 +3,11 @@
 import { canonicalServer, type ServerLine } from '../../../../config/ensemble.ts'
 import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { bracketed } from '../../../../support/host-port.ts'
+import { call } from '../../../../support/shell-words.ts'
 import type { Rollout } from '../membership/judge-change.ts'
 import type { ServerList } from '../membership/lists.ts'
 import type { Superuser } from '../superuser.ts'
-import { type Deployment, type ListChange, shell, stepIf } from './deployment.ts'
+import { type Deployment, type ListChange, stepIf } from './deployment.ts'
 
 /**
  * Chooses the deployment steps based on the differences between the old and the new files.
@@ -51,7 +52,7 @@ function reconfigSteps(
   const passwordFlags = superuser?.file === undefined ? [] : ['--password-file', superuser.file]
   const flags = [...(target.length > 0 ? target : connect), '--auth-user', superuser?.user ?? 'super', ...passwordFlags]
   const reconfigCommand = (...words: readonly (string | number)[]): string =>
-    shell('zkops', 'reconfig', ...words, ...flags)
+    call('zkops', 'reconfig', ...words, ...flags)
 
   const newServerLine = (id: number): string => to.lines.get(id)!.setting.value
   // With an inventory, the id is enough, because the inventory has the entries of the new members.

@@ -20,7 +20,7 @@ import {
   userOf,
 } from './extra.ts'
 import { podHost } from './kubernetes.ts'
-import { ensembleCronJob, ensembleTimer, memberCronJob } from './schedules.ts'
+import { ensembleJobs, memberCronJob } from './schedules.ts'
 
 export interface BackupTarget {
   readonly repo: string
@@ -38,14 +38,23 @@ export const POD_BACKUP_DIRECTORY = 'kubernetes/backup'
 /** kubectl apply skips this extension, so the directory can be applied as a whole. */
 export const ARCHIVER_PATCH = `${POD_BACKUP_DIRECTORY}/sidecar.patch`
 
-const HOST_JOBS = { cron, timer }
+const MEMBER_JOBS = { cron: backupCronJobs, timer: archiverServices }
 const CRON_PERIOD_MINUTES = 15
 const CRON_STAGGER_MINUTES = 5
 
 /** The jobs for cron and systemd. Throws `usage` if the repository cannot be written into job files. */
 export function backupJobs(extras: readonly Extra[], inputs: JobInputs, target: BackupTarget): readonly NewFile[] {
   const schedulers = [...new Set(extras)].filter((extra) => extra === 'cron' || extra === 'timer')
-  return schedulers.flatMap((scheduler) => HOST_JOBS[scheduler](inputs, repositoryOf(target)))
+  return schedulers.flatMap((scheduler) => {
+    const { name, generated } = inputs
+    const repository = repositoryOf(target)
+    const values = { repository: repository.args.join(' '), user: userOf(inputs.runsOn ?? generated[0]!) }
+    return [
+      ...ensembleJobs([scheduler], 'zkops-backup-age', name, { ...values, connect: connectString(inputs) }),
+      ...ensembleJobs([scheduler], 'zkops-backup-expire', name, values),
+      ...MEMBER_JOBS[scheduler](generated, repository),
+    ]
+  })
 }
 
 /** The check of `source`, the only member that takes backups. It needs no access to the repository. */
@@ -55,10 +64,7 @@ export function backupHostJobs(
   source: GeneratedMember,
 ): readonly NewFile[] {
   const values = { id: String(source.member.id), connect: connectString(inputs) }
-  return [
-    ...(extras.includes('cron') ? [ensembleCronJob('zkops-backup-host', inputs.name, values)] : []),
-    ...(extras.includes('timer') ? ensembleTimer('zkops-backup-host', inputs.name, values) : []),
-  ]
+  return ensembleJobs(extras, 'zkops-backup-host', inputs.name, values)
 }
 
 export function repositoryFindings(target: BackupTarget | undefined): readonly Finding[] {
@@ -78,35 +84,22 @@ export function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
   throw new ZkopsError('usage', 'in generated files, --repo and --s3-endpoint allow letters, digits and . / : _ @ + -')
 }
 
-function cron(inputs: JobInputs, { args }: Repository): readonly NewFile[] {
-  const { name, generated } = inputs
-  const repository = args.join(' ')
-  const user = userOf(inputs.runsOn ?? generated[0]!)
-  return [
-    ensembleCronJob('zkops-backup-age', name, { repository, user, connect: connectString(inputs) }),
-    ensembleCronJob('zkops-backup-expire', name, { repository, user }),
-    ...generated.map((server, index) => {
-      const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
-      return memberCronJob('zkops-backup', server, { minute, repository })
-    }),
-  ]
+function backupCronJobs(servers: readonly GeneratedMember[], { args }: Repository): readonly NewFile[] {
+  return servers.map((server, index) => {
+    const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
+    return memberCronJob('zkops-backup', server, { minute, repository: args.join(' ') })
+  })
 }
 
-function timer(inputs: JobInputs, { args, directory }: Repository): readonly NewFile[] {
-  const { name, generated } = inputs
+function archiverServices(servers: readonly GeneratedMember[], { args, directory }: Repository): readonly NewFile[] {
   const repository = args.join(' ')
-  const user = userOf(inputs.runsOn ?? generated[0]!)
-  return [
-    ...ensembleTimer('zkops-backup-age', name, { repository, user, connect: connectString(inputs) }),
-    ...ensembleTimer('zkops-backup-expire', name, { repository, user }),
-    ...generated.map((server) => {
-      const { dataDir, logDir } = server.paths
-      const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
-      const values = { id: String(server.member.id), user: userOf(server), ...configOf(server), mounts, repository }
-      const unit = `${values.id}/${jobName('zkops-archive', server)}.service`
-      return file(unit, rendered('timer/zkops-archive.service', values), 'zkops-archive')
-    }),
-  ]
+  return servers.map((server) => {
+    const { dataDir, logDir } = server.paths
+    const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
+    const values = { id: String(server.member.id), user: userOf(server), ...configOf(server), mounts, repository }
+    const unit = `${values.id}/${jobName('zkops-archive', server)}.service`
+    return file(unit, rendered('timer/zkops-archive.service', values), 'zkops-archive')
+  })
 }
 
 /** The arguments with which `backup create` and `backup archive` read a pod's files into the repository. */

@@ -4,7 +4,7 @@ import { isTrue } from '../../../../config/java/values.ts'
 import type { NewFile } from '../files.ts'
 import { connectString } from './client-addresses.ts'
 import { type Extra, type JobInputs, valueFor } from './extra.ts'
-import { ensembleCronJob, ensembleTimer } from './schedules.ts'
+import { ensembleJobs } from './schedules.ts'
 
 const JOB = 'zkops-certs'
 
@@ -14,13 +14,8 @@ export function certificateJobs(extras: readonly Extra[], inputs: JobInputs): re
   const usesQuorumTls = hasTlsElectionPort || generated.some((server) => isTrue(valueFor(server, 'sslQuorum')))
   if (!usesQuorumTls) return []
 
-  const values = { connect: connectString(inputs) }
-  const usesTimer = extras.includes('timer')
   const hasMonitor = extras.includes('nagios') || extras.includes('prometheus')
   // The command has no output format for a monitoring system, so cron runs it for those too.
-  const usesCron = extras.includes('cron') || (hasMonitor && !usesTimer)
-  return [
-    ...(usesCron ? [ensembleCronJob(JOB, name, values)] : []),
-    ...(usesTimer ? ensembleTimer(JOB, name, values) : []),
-  ]
+  const schedulers = hasMonitor && !extras.includes('timer') ? (['cron'] as const) : extras
+  return ensembleJobs(schedulers, JOB, name, { connect: connectString(inputs) })
 }

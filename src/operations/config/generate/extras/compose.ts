@@ -8,7 +8,7 @@ import type { ReadFile } from '../output.ts'
 import { rendered, templateFile } from '../templates.ts'
 import { COMPOSE_FILE, portVariable, servicesIn } from './compose-file.ts'
 import { imageOf, memoryMib, probeScript, startScript, startSeconds, volumesIn } from './container.ts'
-import { block, type ExtraInputs, file, type GeneratedMember, type MakeExtra, rejectExtra } from './extra.ts'
+import { block, type ExtraInputs, file, type GeneratedMember, hostOf, type MakeExtra, rejectExtra } from './extra.ts'
 
 /** Member 1 is published on 2181. */
 const PORT_BASE = 2180
@@ -16,7 +16,7 @@ const PORT_COUNT = 60_000n
 
 export const compose: MakeExtra = (inputs) => {
   const { name, generated } = inputs
-  if (generated.some(({ member }) => member.onHost !== null || isIP(hostOf(member)) !== 0)) {
+  if (generated.some((server) => server.member.onHost !== null || isIP(hostOf(server)) !== 0)) {
     rejectExtra(
       'compose',
       'each container needs its own host name',
@@ -68,7 +68,7 @@ function renderService(server: GeneratedMember, publishedPort: number, inputs: E
     name: inputs.name,
     id,
     image: imageOf(inputs),
-    host: hostOf(server.member),
+    host: hostOf(server),
     confDir,
     dataDir,
     logDir: logDir ?? dataDir,
@@ -79,8 +79,4 @@ function renderService(server: GeneratedMember, publishedPort: number, inputs: E
     memoryMib: memoryMib(server, inputs),
     startSeconds: startSeconds(server),
   })
-}
-
-function hostOf({ line }: GeneratedMember['member']): string {
-  return line.addresses[0]!.host
 }

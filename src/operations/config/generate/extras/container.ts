@@ -9,7 +9,6 @@ import { rendered } from '../templates.ts'
 import type { ExtraInputs, GeneratedMember } from './extra.ts'
 import { valueFor } from './extra.ts'
 
-/** Returns the official image for the requested release. */
 export function imageOf({ release }: ExtraInputs): string {
   return `zookeeper:${release.name}`
 }
@@ -44,7 +43,6 @@ export function probeScript({ member, paths }: GeneratedMember): string {
   })
 }
 
-/** Returns a member's volumes and their mount points. */
 export function volumesIn({ confDir, dataDir, logDir }: MemberPaths) {
   return [
     { volume: 'conf', path: confDir },

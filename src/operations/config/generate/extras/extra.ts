@@ -74,6 +74,8 @@ export function configOf({ paths, confName = 'zoo.cfg' }: GeneratedMember): Reco
   return { confDir: paths.confDir, confName }
 }
 
+export const hostOf = ({ member }: GeneratedMember): string => member.line.addresses[0]!.host
+
 export const userOf = ({ installed }: GeneratedMember): string => installed?.user ?? DEFAULT_USER
 
 /** Throws a `usage` error that explains why this value of --with cannot be generated. */

@@ -7,9 +7,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { finding } from '../../../../config/profiles/findings.ts'
 import type { Finding } from '../../../../support/finding.ts'
-import { LIMITS, readTextFile } from '../../../../support/limits.ts'
 import { quoted } from '../../../../support/shell-words.ts'
-import { templateFile } from '../templates.ts'
+import { verbatim } from '../templates.ts'
 
 const LEGACY_FIRST_START_PATH = 'kubernetes/first-start.yaml'
 
@@ -19,7 +18,7 @@ const LEGACY_FIRST_START_PATH = 'kubernetes/first-start.yaml'
  * there.
  */
 export function firstStartPath(): string {
-  const template = readTextFile(templateFile('kubernetes/statefulset.yaml')!, LIMITS.template)
+  const template = verbatim('kubernetes/statefulset.yaml')
   return template.includes('-f first-start.yaml') ? LEGACY_FIRST_START_PATH : 'kubernetes/bootstrap/first-start.yaml'
 }
 

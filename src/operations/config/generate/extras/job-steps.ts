@@ -56,22 +56,34 @@ export function jobSteps(
 }
 
 function memberSteps({ id, line }: NewMember, jobs: readonly NewFile[], output: string): readonly string[] {
-  const cronFiles = jobs.filter(isCronFile)
-  const units = jobs.filter((job) => !isCronFile(job))
-  const purpose = `the jobs of member ${id}`
-  const { host } = line.addresses[0]!
-
-  const steps: string[] = []
-  if (cronFiles.length > 0) steps.push(installStep(cronFiles, purpose, { output, host, isAlternative: false }))
-  if (units.length > 0) steps.push(installStep(units, purpose, { output, host, isAlternative: cronFiles.length > 0 }))
-  return steps
+  const destination = { directory: join(output, String(id)), host: line.addresses[0]!.host }
+  const command = (args: readonly string[]): string => scriptCommand({ ...destination, script: SCRIPT, args })
+  return schedulerSteps(jobs, `the jobs of member ${id}`, command)
 }
+
+/** Installing a job for both cron and systemd would do its work twice, so the units are offered as an alternative. */
+export function schedulerSteps(
+  jobs: readonly NewFile[],
+  purpose: string,
+  command: (names: readonly string[]) => string,
+): readonly string[] {
+  const variants = [jobs.filter(isCronFile), jobs.filter((job) => !isCronFile(job))].filter(({ length }) => length > 0)
+  return variants.map(
+    (variant, i) => `${leadOf(i)} ${purpose}: ${command(variant.map(({ name }) => posix.basename(name)))}`,
+  )
+}
+
+const leadOf = (variant: number): string =>
+  variant === 0 ? 'Install and run' : 'Or, with systemd instead of cron, install and run'
 
 function ensembleSteps(jobs: readonly NewFile[], members: readonly NewMember[], output: string): readonly string[] {
   return Object.entries(PURPOSES).flatMap(([template, purpose]) => {
     const variants = jobs.filter(({ job }) => job === template).toSorted(cronFirst)
     const steps = (what: string, host: string): readonly string[] =>
-      variants.map((job, i) => installStep([job], what, { output, host, isAlternative: i > 0 }))
+      variants.map(({ name }, i) => {
+        const directory = join(output, posix.dirname(name))
+        return `${leadOf(i)} ${what}: ${scriptCommand({ directory, host, script: SCRIPT, args: [posix.basename(name)] })}`
+      })
     const peers = template === 'zkops-health' ? peersOfThisHost(members) : []
     if (peers.length === 0) return steps(purpose, 'localhost')
     return [
@@ -85,16 +97,4 @@ function ensembleSteps(jobs: readonly NewFile[], members: readonly NewMember[], 
 function peersOfThisHost(members: readonly NewMember[]): readonly string[] {
   const hosts = [...new Set(members.map(({ line }) => line.addresses[0]!.host))]
   return hosts.some(isLocalHost) ? hosts.filter((host) => !isLocalHost(host)) : []
-}
-
-/** The jobs are in one directory, and are either all cron files or all systemd units. */
-function installStep(
-  jobs: readonly NewFile[],
-  purpose: string,
-  { output, host, isAlternative }: { output: string; host: string; isAlternative: boolean },
-): string {
-  const lead = isAlternative ? 'Or, with systemd instead of cron, install and run' : 'Install and run'
-  const directory = join(output, posix.dirname(jobs[0]!.name))
-  const args = jobs.map(({ name }) => posix.basename(name))
-  return `${lead} ${purpose}: ${scriptCommand({ directory, host, script: SCRIPT, args })}`
 }

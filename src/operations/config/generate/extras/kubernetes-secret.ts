@@ -5,8 +5,8 @@
 
 import type { NewFile } from '../files.ts'
 import { CONFIG_MAP } from '../membership/lists.ts'
+import { STATEFUL_SET } from './statefulset.ts'
 
-const STATEFUL_SET = 'kubernetes/statefulset.yaml'
 const KIND = /^kind: *ConfigMap *$/m
 const DATA = /^data:/m
 

@@ -2,7 +2,7 @@
 import type { NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
 import { connectString } from './client-addresses.ts'
-import { configOf, file, type GeneratedMember, jobName, type MakeJobs, userOf, valueFor } from './extra.ts'
+import { configOf, type Extra, file, type GeneratedMember, jobName, type MakeJobs, userOf, valueFor } from './extra.ts'
 
 /** The interval between the members' purges, so that they do not all read their snapshots at once. */
 const STEP_MINUTES = 10
@@ -11,7 +11,7 @@ const DEFAULT_RETAIN_COUNT = 3
 type Values = Readonly<Record<string, string | number>>
 
 export const cron: MakeJobs = (inputs) => [
-  ensembleCronJob('zkops-health', inputs.name, { connect: connectString(inputs) }),
+  ...ensembleJobs(['cron'], 'zkops-health', inputs.name, { connect: connectString(inputs) }),
   ...inputs.generated.flatMap((server, i) => [
     memberCronJob('zkops-purge', server, {
       ...purgeSchedule(server).cron,
@@ -23,7 +23,7 @@ export const cron: MakeJobs = (inputs) => [
 ]
 
 export const timer: MakeJobs = (inputs) => [
-  ...ensembleTimer('zkops-health', inputs.name, { connect: connectString(inputs) }),
+  ...ensembleJobs(['timer'], 'zkops-health', inputs.name, { connect: connectString(inputs) }),
   ...inputs.generated.flatMap((server) => {
     const { dataDir, logDir } = server.paths
     return [
@@ -38,14 +38,15 @@ export const timer: MakeJobs = (inputs) => [
   }),
 ]
 
-export function ensembleCronJob(template: string, name: string, values: Values): NewFile {
-  return file(`cron/${template}-${name}`, rendered(`cron/${template}`, { name, ...values }), template)
-}
-
-export function ensembleTimer(template: string, name: string, values: Values): readonly NewFile[] {
+/** A job of the whole ensemble, for each scheduler among `extras`. */
+export function ensembleJobs(extras: readonly Extra[], template: string, name: string, values: Values): NewFile[] {
+  const jobFile = (scheduler: string, extension: string, fileValues: Values): NewFile => {
+    const text = rendered(`${scheduler}/${template}${extension}`, { name, ...fileValues })
+    return file(`${scheduler}/${template}-${name}${extension}`, text, template)
+  }
   return [
-    file(`timer/${template}-${name}.service`, rendered(`timer/${template}.service`, { name, ...values }), template),
-    file(`timer/${template}-${name}.timer`, rendered(`timer/${template}.timer`, { name }), template),
+    ...(extras.includes('cron') ? [jobFile('cron', '', values)] : []),
+    ...(extras.includes('timer') ? [jobFile('timer', '.service', values), jobFile('timer', '.timer', {})] : []),
   ]
 }
 

@@ -12,12 +12,12 @@ import { ZkopsError } from '../../../../support/errors.ts'
 import { call } from '../../../../support/shell-words.ts'
 import { repositoryOf } from '../extras/backup-jobs.ts'
 import { type ExtraRequest, isJobOfKind, jobFiles } from '../extras/index.ts'
+import { schedulerSteps } from '../extras/job-steps.ts'
 import { jobsIn, SCRIPT } from '../extras/jobs.ts'
-import { ensembleCronJob, ensembleTimer } from '../extras/schedules.ts'
+import { ensembleJobs } from '../extras/schedules.ts'
 import type { NewFile } from '../files.ts'
 import { USER_NAME } from './members.ts'
 import { type InstalledEnsemble, isEnsembleJob, NO_PATHS, runAs } from './placement.ts'
-import { schedulerSteps } from './steps.ts'
 
 export interface EngineJobs {
   readonly files: readonly NewFile[]
@@ -51,10 +51,8 @@ export function engineJobs(options: EngineOptions, { name, members, release }: I
   const checks = jobFiles(options, { name, members, release, generated, connect: ANY_TARGET })
     .filter(isEnsembleJob)
     .map((file) => runAs(user, { ...file, text: file.text.replace(`--connect ${ANY_TARGET}`, () => target) }))
-  const job = (template: string, values = {}): readonly NewFile[] => [
-    ...(extras.includes('cron') ? [ensembleCronJob(template, name, { ...values, user, target })] : []),
-    ...(extras.includes('timer') ? ensembleTimer(template, name, { ...values, user, target }) : []),
-  ]
+  const job = (template: string, values = {}): NewFile[] =>
+    ensembleJobs(extras, template, name, { ...values, user, target })
   const repository = backup && repositoryOf(backup)
   const files = [
     ...(repository === undefined ? [] : job('zkops-backup-engine', { repository: repository.args.join(' ') })),

@@ -13,7 +13,7 @@ import { distinctBy } from '../../../../support/group.ts'
 import { THIS_HOST } from '../../../../support/host-address.ts'
 import { backupHostJobs } from '../extras/backup-jobs.ts'
 import { withCheckFlags } from '../extras/check-flags.ts'
-import { configOf, type GeneratedMember, type JobInputs, userOf } from '../extras/extra.ts'
+import { configOf, type GeneratedMember, hostOf, type JobInputs, userOf } from '../extras/extra.ts'
 import { type ExtraRequest, isJobOfKind, jobFiles } from '../extras/index.ts'
 import { hasPersonalFiles } from '../extras/job-credentials.ts'
 import type { NewFile } from '../files.ts'
@@ -30,7 +30,6 @@ export interface InstalledEnsemble extends Omit<JobInputs, 'generated'> {
 export const NO_PATHS = { confDir: '/', dataDir: '/', logDir: null }
 const ENSEMBLE_JOB_DIRECTORY = /^(cron|timer)\//
 
-const hostOf = ({ member }: GeneratedMember): string => member.line.addresses[0]!.host
 export const isEnsembleJob = ({ name }: NewFile): boolean => ENSEMBLE_JOB_DIRECTORY.test(name)
 
 /** `hosts` are the members that could be read. The repository is created on the first. Throws `usage`. */

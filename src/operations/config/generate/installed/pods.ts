@@ -1,10 +1,10 @@
 /* What differs for an ensemble of pods: its default name, and that no cron job can reach its members. */
 
-import { createHash } from 'node:crypto'
 import { isMap, parseDocument, visit } from 'yaml'
 import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import type { InventoryServer } from '../../../../config/inventory/inventory.ts'
 import { containerOf } from '../../../../net/platform/container.ts'
+import { sha256 } from '../../../../support/sha256.ts'
 import { isCronFile } from '../extras/jobs.ts'
 import type { NewFile } from '../files.ts'
 
@@ -27,8 +27,7 @@ export function nameOfPods({ servers, scopes }: Pick<TargetBase, 'servers' | 'sc
     .replaceAll(/[^a-z\d-]/g, '-')
     .replace(/^(?![a-z])/, 'zk-')
   if (name.length <= MAX_NAME_LENGTH) return name
-  const hash = createHash('sha256').update(name).digest('hex').slice(0, HASH_LENGTH)
-  return name.slice(0, MAX_NAME_LENGTH - HASH_LENGTH) + hash
+  return name.slice(0, MAX_NAME_LENGTH - HASH_LENGTH) + sha256(name).slice(0, HASH_LENGTH)
 }
 
 export function withoutMetricsJob(files: readonly NewFile[]): readonly NewFile[] {

@@ -8,8 +8,8 @@ import { scriptCommand } from '../../install-command.ts'
 import { type BackupTarget, repositoryOf } from '../extras/backup-jobs.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
 import { isJobOfKind } from '../extras/index.ts'
-import { firstBackupCommand, jobSteps } from '../extras/job-steps.ts'
-import { isCronFile, jobsIn, SCRIPT } from '../extras/jobs.ts'
+import { firstBackupCommand, jobSteps, schedulerSteps } from '../extras/job-steps.ts'
+import { jobsIn, SCRIPT } from '../extras/jobs.ts'
 import { nagiosSteps } from '../extras/monitoring.ts'
 import { keptSnapshots } from '../extras/schedules.ts'
 import type { NewFile } from '../files.ts'
@@ -77,19 +77,6 @@ function checkSteps(member: UnreadMember, allJobs: readonly NewFile[], output: s
   const command = (args: readonly string[]): string =>
     scriptCommand({ directory: join(output, String(id)), host, script: SCRIPT, args })
   return schedulerSteps(jobs, `the checks on ${namesOf([member])}, which report the loss of another host`, command)
-}
-
-/** Installing a job for both cron and systemd would do its work twice, so the units are offered as an alternative. */
-export function schedulerSteps(
-  jobs: readonly NewFile[],
-  purpose: string,
-  command: (names: readonly string[]) => string,
-): readonly string[] {
-  const variants = [jobs.filter(isCronFile), jobs.filter((job) => !isCronFile(job))].filter(({ length }) => length > 0)
-  return variants.map((variant, i) => {
-    const lead = i === 0 ? 'Install and run' : 'Or, with systemd instead of cron, install and run'
-    return `${lead} ${purpose}: ${command(variant.map(({ name }) => posix.basename(name)))}`
-  })
 }
 
 /** The files travel through the member's `exec`, which has the user, the port and the options that reach the host. */
