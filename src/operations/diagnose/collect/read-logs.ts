@@ -6,6 +6,7 @@ import { containerOf } from '../../../net/platform/container.ts'
 import { containerLogs } from '../../../net/platform/container-logs.ts'
 import { capture, type Limits } from '../../../net/remote/capture.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
+import { distinctBy } from '../../../support/group.ts'
 import { cutOffProblem, outputKind } from './failures.ts'
 import { hiddenSource, logOf, rawLog, readErrors, skippedFile } from './log-sections.ts'
 import { certainSources } from './log-sources.ts'
@@ -78,8 +79,7 @@ export async function readLogs(
   const allProblems = parts.flatMap(({ problems, hidden = [] }) =>
     reportsHidden ? [...problems, ...hidden] : problems,
   )
-  const byMessage = new Map(allProblems.map((problem) => [problem.message, problem]))
-  return { logs, problems: [...byMessage.values()], isFound, heapDump: parts[0]?.heapDump }
+  return { logs, problems: distinctBy(allProblems, ({ message }) => message), isFound, heapDump: parts[0]?.heapDump }
 }
 
 /** The container whose output is a log of the server, unless the inventory lists only other sources. */

@@ -26,12 +26,8 @@ export function unwritableLogs(
     const [, ownerUid, mode, modifiedSeconds, freeKib, path] = ACCESS.exec(detail) ?? []
     if (path === undefined || !isServerLog(path)) return []
     if (Number(freeKib) < FULL_KIB) {
-      return [
-        {
-          kind: 'log-disk-full',
-          message: `the disk of ${posix.dirname(path)} is full, so the server cannot write its log`,
-        },
-      ]
+      const message = `the disk of ${posix.dirname(path)} is full, so the server cannot write its log`
+      return [{ kind: 'log-disk-full', message }]
     }
 
     const isShared = (Number.parseInt(mode!, 8) & WRITABLE_BY_GROUP_OR_OTHERS) !== 0
@@ -41,11 +37,7 @@ export function unwritableLogs(
       launchers.some(({ content }) => content.includes(`:${path}`))
     const mayWrite = serverUid === ROOT_UID || Number(ownerUid) === serverUid || isShared
     if (mayWrite || isWritten) return []
-    return [
-      {
-        kind: 'log-owner',
-        message: `${path} belongs to the user id ${ownerUid}, so the server (user id ${serverUid}) cannot write to it`,
-      },
-    ]
+    const message = `${path} belongs to the user id ${ownerUid}, so the server (user id ${serverUid}) cannot write to it`
+    return [{ kind: 'log-owner', message }]
   })
 }

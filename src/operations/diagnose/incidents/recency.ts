@@ -43,16 +43,13 @@ export function incidentsOf(
   unbrokenSince = Number.POSITIVE_INFINITY,
 ): readonly (readonly MemberEvent[])[] {
   const boundaries: number[] = []
-  let lastEventByMember = new Map<MemberEvent['member'], MemberEvent>()
+  const lastEventByMember = new Map<MemberEvent['member'], MemberEvent>()
   for (const [i, event] of events.entries()) {
     // A new incident begins once every affected member has recovered and stayed quiet.
     const mayBeginIncident = lastEventByMember.size > 0 && event.time <= unbrokenSince
-    if (
-      mayBeginIncident &&
-      [...lastEventByMember.values()].every((last) => isOverAt(event.time, last, recoveryAfter))
-    ) {
+    if (mayBeginIncident && lastEventByMember.values().every((last) => isOverAt(event.time, last, recoveryAfter))) {
       boundaries.push(i)
-      lastEventByMember = new Map()
+      lastEventByMember.clear()
     }
     lastEventByMember.set(event.member, event)
   }

@@ -38,17 +38,9 @@ function missingProcessFindings(
   const message = `server ${id} ${variant === 'crash-loop' ? 'is in a crash loop' : 'is not running'}: ${why}`
   // A start that fails on the files has got past the pid file, which then names a process of the next attempt.
   const stalePidFile = variant === 'crash-loop' && hostState.startFaults?.length ? undefined : hostState.stalePidFile
-  const details =
-    stalePidFile === undefined
-      ? { message, remedy }
-      : {
-          message: `${message}, and ${stalePidFile} names another program, which blocks a start`,
-          remedy: STALE_PID_REMEDY,
-        }
-  const finding = collectFinding('diagnose.not-running', 'error', details.message, {
-    member: String(id),
-    remedy: details.remedy,
-  })
+  const blocked = stalePidFile === undefined ? '' : `, and ${stalePidFile} names another program, which blocks a start`
+  const details = { member: String(id), remedy: stalePidFile === undefined ? remedy : STALE_PID_REMEDY }
+  const finding = collectFinding('diagnose.not-running', 'error', message + blocked, details)
   return [variant === undefined ? finding : { ...finding, variant }]
 }
 

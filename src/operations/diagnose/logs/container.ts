@@ -8,8 +8,7 @@ import { readLogsCommand } from '../../../net/platform/container-logs.ts'
 import { outputStream } from '../../../net/remote/output-stream.ts'
 import { lastLines, runCommand } from '../../../net/remote/run.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { linesOf } from './collectors.ts'
-import type { LogSource, Window } from './source.ts'
+import { type LogSource, linesOf, type Window } from './source.ts'
 
 const NANOSECONDS_PER_MS = 1_000_000n
 

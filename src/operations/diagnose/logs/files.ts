@@ -48,8 +48,9 @@ const RECENT_SECONDS = 60
 export function fileSources(options: FileOptions): () => Promise<readonly LogSource[]> {
   const logs = new Map<string, RotatedLog>()
   let listedAtSeconds = 0
-  async function refresh(sinceSeconds: number): Promise<readonly LogSource[]> {
-    const { nowSeconds, files } = await listFiles(options, sinceSeconds)
+  return async () => {
+    if (options.patterns.length === 0) return []
+    const { nowSeconds, files } = await listFiles(options, Math.max(0, listedAtSeconds - RECENT_SECONDS))
     listedAtSeconds = nowSeconds
     for (const log of logs.values()) log.files = []
     for (const [name, rotations] of Map.groupBy(files, ({ path }) => logNameOf(path))) {
@@ -57,7 +58,6 @@ export function fileSources(options: FileOptions): () => Promise<readonly LogSou
     }
     return [...logs.values()]
   }
-  return async () => (options.patterns.length === 0 ? [] : refresh(Math.max(0, listedAtSeconds - RECENT_SECONDS)))
 }
 
 class RotatedLog implements LogSource {

@@ -6,8 +6,7 @@ import { lastLines } from '../../../net/remote/run.ts'
 import { packagedScript, runScript } from '../../../net/remote/script.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { JOURNAL_DENIED, NO_JOURNAL } from '../collect/log-sections.ts'
-import { linesOf } from './collectors.ts'
-import { DeniedSource, type LogSource } from './source.ts'
+import { DeniedSource, type LogSource, linesOf } from './source.ts'
 
 /** Only one flag is passed: with both, journalctl would print the first lines of the period instead of the last. */
 function journalWindowFlag(lines: number | undefined, sinceMs: number): string {
@@ -47,9 +46,7 @@ export function journalSource(executor: Executor, unit: string, isCertain: boole
         missingLines = lines ?? Number.POSITIVE_INFINITY
       }
 
-      const args = ['journal', '-u', unit, ...startFlags]
-      const output = journalOutput(args)
-      for await (const lines of linesOf(output)) {
+      for await (const lines of linesOf(journalOutput(['journal', '-u', unit, ...startFlags]))) {
         // The notices of journalctl start with "-- ". One of them has the cursor at which the next read continues.
         const cursor = lines.findLast((line) => line.startsWith('-- cursor: '))?.slice('-- cursor: '.length)
         if (cursor !== undefined) startFlags = [`--after-cursor=${cursor.trim()}`]

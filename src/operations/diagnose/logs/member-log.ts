@@ -27,28 +27,15 @@ export interface MemberLogOptions extends Selection {
   readonly onProblem: (text: string) => void
 }
 
-export interface MemberLog {
-  /** The selected lines up to now. */
-  past(): Batches
-  /** The lines since the last read. */
-  added(): Batches
-  /** The sources that have had lines of the server. A file with several names is listed once. */
-  sourceNames(): readonly string[]
-  /** The number of omitted lines of probes. */
-  omittedCount(): number
-  /** The sources that were denied since the last call. One is secondary if the server's log was read elsewhere. */
-  takeDenials(): readonly { readonly message: string; readonly isSecondary: boolean }[]
-}
-
 /** Two files that get the same lines are written within this time of each other. */
 const SAME_WRITE_MS = 60_000
 
 export async function memberLog(member: SurveyedMember, options: MemberLogOptions): Promise<MemberLog> {
   const { server, survey } = member
-  return new MergedLog(member, survey && (await ownSources(server, survey, { signal: options.signal })), options)
+  return new MemberLog(member, survey && (await ownSources(server, survey, { signal: options.signal })), options)
 }
 
-class MergedLog implements MemberLog {
+export class MemberLog {
   readonly #activeSources = new Set<LogSource>()
   /** By file or message. Null once the denial has been taken. */
   readonly #denials = new Map<string, DeniedSource | null>()
@@ -73,17 +60,20 @@ class MergedLog implements MemberLog {
     for (const { message } of own?.problems ?? []) this.#addDenial(new DeniedSource(message))
   }
 
+  /** The sources that have had lines of the server. A file with several names is listed once. */
   sourceNames(): readonly string[] {
     const aliases = Map.groupBy([...this.#activeSources], ({ fileId, name }) => fileId ?? name)
     return [...aliases.values()].map((sources) => (sources.find(({ isCertain }) => isCertain) ?? sources[0]!).name)
   }
 
+  /** The number of omitted lines of probes. */
   omittedCount(): number {
     // Several sources have the same lines.
     return Math.max(0, ...[...this.#readers.values()].map(({ omittedCount }) => omittedCount))
   }
 
-  takeDenials(): ReturnType<MemberLog['takeDenials']> {
+  /** The sources that were denied since the last call. One is secondary if the server's log was read elsewhere. */
+  takeDenials(): readonly { readonly message: string; readonly isSecondary: boolean }[] {
     const readLogs = [...this.#logsWithRecords(), ...this.#quietLogs]
     return [...this.#denials].flatMap(([key, denial]) => {
       this.#denials.set(key, null)
@@ -100,6 +90,7 @@ class MergedLog implements MemberLog {
     if (!this.#denials.has(key)) this.#denials.set(key, denial)
   }
 
+  /** The selected lines up to now. */
   async *past(): Batches {
     const { sinceMs, lines: lineCount } = this.#options
     const selection = this.#mergeSources((source) => this.#readerOf(source).readSelection())
@@ -109,6 +100,7 @@ class MergedLog implements MemberLog {
     if (this.#activeSources.size === 0 && sinceMs !== undefined) await this.#addQuietSources()
   }
 
+  /** The lines since the last read. */
   added(): Batches {
     return this.#mergeSources((source) => {
       const reader = this.#readerOf(source)
@@ -120,7 +112,7 @@ class MergedLog implements MemberLog {
 
   /** A quiet period must not look like a missing log, so the sources are searched again without the period. */
   async #addQuietSources(): Promise<void> {
-    const probe = new MergedLog(this.#member, this.#own, { ...this.#options, sinceMs: undefined, lines: 0 })
+    const probe = new MemberLog(this.#member, this.#own, { ...this.#options, sinceMs: undefined, lines: 0 })
     await lastOf(probe.past(), 0)
     for (const source of probe.#activeSources) this.#activeSources.add(source)
     this.#quietLogs = probe.#logsWithRecords()

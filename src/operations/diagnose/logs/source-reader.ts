@@ -29,12 +29,13 @@ export class SourceReader {
   hasRecords = false
   /** The number of omitted lines of probes since the start of the selection. */
   omittedCount = 0
+  /** Whether a read has succeeded, from whose end the next one can continue. */
+  hasPosition = false
   readonly #source: LogSource
   readonly #context: LineContext
   readonly #options: ReaderOptions
   readonly #onServerLines: () => void
   #parse: ReturnType<typeof lineParser>
-  #hasPosition = false
   /** A line from before the period has been read, so a larger window would add nothing. */
   #coversPeriod = false
 
@@ -45,11 +46,6 @@ export class SourceReader {
     this.#options = options
     this.#onServerLines = onServerLines
     this.#parse = lineParser(source, context)
-  }
-
-  /** Whether a read has succeeded, from whose end the next one can continue. */
-  get hasPosition(): boolean {
-    return this.#hasPosition
   }
 
   /** Without a window, continues where the last read ended. */
@@ -67,7 +63,7 @@ export class SourceReader {
         const selectedLines = lines.filter(({ level, timeMs }) => levels.includes(level) && timeMs >= sinceMs)
         yield this.#options.omitsProbes ? this.#omitProbes(selectedLines) : selectedLines
       }
-      this.#hasPosition = true
+      this.hasPosition = true
     } catch (error) {
       reportUnreadable(error, this.#options)
     }
@@ -96,7 +92,7 @@ export class SourceReader {
       this.#parse = lineParser(this.#source, this.#context)
       this.omittedCount = 0
       const lastLines = await lastOf(this.read({ sinceMs, lines }), lineCount)
-      const mayHaveMore = this.#hasPosition && this.#source.hasEarlier() && !this.#coversPeriod
+      const mayHaveMore = this.hasPosition && this.#source.hasEarlier() && !this.#coversPeriod
       if (lastLines.length >= lineCount) {
         this.omittedCount -= lastLines[0]?.omittedBefore ?? this.omittedCount
         return lastLines

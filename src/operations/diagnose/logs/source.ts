@@ -69,3 +69,11 @@ export class LineBuffer {
     return this.#begun === '' ? '' : this.add(Buffer.from('\n'))
   }
 }
+
+/** Splits the output of a log collector, such as journald, into lines. Each keeps its line feed. */
+export async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<readonly string[]> {
+  const buffer = new LineBuffer()
+  const split = (text: string): readonly string[] => text.match(/[^\n]*\n/g) ?? []
+  for await (const bytes of output) yield split(buffer.add(bytes))
+  yield split(buffer.finish())
+}

@@ -4,6 +4,7 @@
  */
 
 import type { History, Member, MemberEvent } from '../../../serverlog/members.ts'
+import { runsOf } from '../../../support/group.ts'
 import { recoveryOfAll, servingAfter } from '../incidents/later-states.ts'
 import { incidentsOf } from '../incidents/recency.ts'
 import { namesOf, type Problem } from '../problem.ts'
@@ -30,18 +31,10 @@ function loopsOf(member: Member): readonly Rounds[] {
 
 /** The long series of elections that follow each other closely within one process. */
 function frequentElections({ states }: Member): MemberEvent[][] {
-  const series: MemberEvent[][] = []
-  let previousRound: MemberEvent | undefined
-  for (const event of states) {
-    if (event.kind === 'start') previousRound = undefined
-    if (event.kind !== 'looking') continue
-
-    const continuesSeries = previousRound !== undefined && event.time - previousRound.time <= ROUND_GAP_MS
-    if (continuesSeries) series.at(-1)!.push(event)
-    else series.push([event])
-    previousRound = event
-  }
-  return series.filter(({ length }) => length >= FREQUENT_ROUNDS)
+  const roundsAndStarts = states.filter(({ kind }) => kind === 'looking' || kind === 'start')
+  const continuesSeries = (previous: MemberEvent, event: MemberEvent): boolean =>
+    previous.kind === 'looking' && event.kind === 'looking' && event.time - previous.time <= ROUND_GAP_MS
+  return runsOf(roundsAndStarts, continuesSeries).filter(({ length }) => length >= FREQUENT_ROUNDS)
 }
 
 function loopProblem(incident: Rounds, loops: readonly Rounds[]): Problem {

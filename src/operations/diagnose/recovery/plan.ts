@@ -8,6 +8,7 @@
 
 import { diagnoseCommand } from '../../../ensemble/remedies.ts'
 import { NEEDS_HOSTS } from '../../../support/advice.ts'
+import { distinctBy } from '../../../support/group.ts'
 import { listText } from '../../../support/plural.ts'
 import { type Draft, worded } from '../draft.ts'
 import { isCause } from '../finding-roles.ts'
@@ -31,10 +32,8 @@ export function planRecovery(
     const next = steps.find(({ isNextFor }) => isNextFor?.includes(finding))?.command
     return worded(next === undefined ? finding : { ...finding, next })
   })
-  const distinctSteps = new Map(
-    steps.map(({ resolves, isNextFor, byHandOn, ...step }) => [step.command ?? step.why + step.manual, step]),
-  )
-  return { findings, recovery: [...distinctSteps.values()] }
+  const recovery = steps.map(({ resolves, isNextFor, byHandOn, ...step }) => step)
+  return { findings, recovery: distinctBy(recovery, ({ command, why, manual }) => command ?? why + manual) }
 }
 
 /** Every fault is resolved by a step, or follows from one that is, or gets its remedy as a step. */
