@@ -50,11 +50,9 @@ export function sampleOf({ tree, zxid }: SnapshotContent): TreeSample {
 
 /** Children are read before their parents, so that a parent shows every deletion that was seen. */
 export async function readSample(session: Session, { stats = {} }: TreeSample): Promise<ServedStats> {
-  const served = new Map<string, ZxidStat | null | undefined>()
   const paths = Object.keys(stats).reverse()
   const replies = await Promise.all(paths.map((path) => session.exists(path).catch(ignoreCodes('server.no-auth'))))
-  for (const [i, path] of paths.entries()) served.set(path, replies[i])
-  return served
+  return new Map(paths.map((path, i) => [path, replies[i]]))
 }
 
 /** Only a write since the start may explain a difference. `acceptedEpoch` is null for a standalone server. Pure. */

@@ -3,12 +3,13 @@
 import { hostKind } from '../../config/topology.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { networkMembers } from '../../ensemble/network/members.ts'
-import type { PathMember } from '../../ensemble/network/model.ts'
+import type { PathMember, PeerAddress } from '../../ensemble/network/model.ts'
 import { BLOCKED_PATH, executorOf, faultsText, probePaths } from '../../ensemble/network/paths.ts'
 import type { Overview } from '../../ensemble/overview.ts'
 import { type Answer, no, unknown } from '../../ensemble/preflight/answer.ts'
 import { hasEnsembleState } from '../../ensemble/votes.ts'
 import { bytesOf } from '../../hosts/survey/next-start.ts'
+import type { Membership } from '../../net/observe/membership.ts'
 import type { PreflightMember } from './preflight.ts'
 
 const IN_TRANSIT = 'a probe failed, but its pod may be ending or starting'
@@ -27,10 +28,8 @@ export async function pathAnswers(
   const serving = members.filter(({ observed, answer }) => hasEnsembleState(observed) && answer?.state !== 'looking')
   const listed = networkMembers({ ...overview, membership: null }, target)
   const pathMembers = serving.map(({ id, votes, answer, survey, executor }): PathMember => {
-    const reported = (peer: number) =>
-      [answer?.membership, ...serving.map((member) => member.answer?.membership), overview.membership]
-        .flatMap((list) => list?.servers.get(BigInt(peer)) ?? [])
-        .find(({ addresses }) => peer === id || addresses.every(({ host }) => hostKind(host) !== 'wildcard'))?.addresses
+    const lists = [answer?.membership, ...serving.map((member) => member.answer?.membership), overview.membership]
+    const reported = (peer: number) => listedAddresses(lists, id, peer)
     const addressesOf = (peer: number) => reported(peer) ?? listed.find((server) => server.id === peer)?.peers ?? []
     return {
       id,
@@ -60,4 +59,16 @@ export async function pathAnswers(
     ...[...faultsByServer].map(([server, group]) => ({ ...no(BLOCKED_PATH, faultsText(group), remedy), server })),
     ...inTransit.map((server) => ({ ...unknown(IN_TRANSIT), server })),
   ].map((outcome) => ({ ...outcome, question: 'paths' }))
+}
+
+/** The addresses at which one server looks for another, from the first list that has a usable entry. */
+export function listedAddresses(
+  lists: readonly (Membership | null | undefined)[],
+  fromId: number,
+  toId: number,
+): readonly PeerAddress[] | undefined {
+  const entries = lists.flatMap((list) => list?.servers.get(BigInt(toId)) ?? [])
+  // A wildcard is valid only in the server's own entry.
+  const isUsable = ({ host }: PeerAddress): boolean => toId === fromId || hostKind(host) !== 'wildcard'
+  return entries.find(({ addresses }) => addresses.every(isUsable))?.addresses
 }

@@ -1,6 +1,6 @@
 /* Judges the client ports that a roll closes, whether it installs the files itself or finds them deployed. */
 
-import { actionMember, type RollMember } from '../../../change/restart/view.ts'
+import type { RollMember } from '../../../change/restart/view.ts'
 import { closedPorts, entryOpensPlainPort, type PortChange } from '../../../ensemble/client-ports/closing.ts'
 import { closingRefusal } from '../../../ensemble/client-ports/closing-refusal.ts'
 import { connectedAddresses } from '../../../ensemble/client-ports/connected.ts'
@@ -12,6 +12,7 @@ import { refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
 import { rollFinding } from '../findings.ts'
+import { restartExecutor } from '../members/host-access.ts'
 import type { Surveys } from '../members/member-facts.ts'
 import type { Roll } from './preflight.ts'
 
@@ -45,10 +46,7 @@ async function judgeClosing(changes: readonly (RollMember & PortChange)[], roll:
   const closingPorts = changes.flatMap((member) => closedPorts(member).map(({ port }) => ({ member, port })))
   if (closingPorts.length === 0) return PASSED
   const lists = await Promise.all(
-    closingPorts.map(({ member, port }) => {
-      const { exec, values } = roll.actions.executor(actionMember(member), 'restart')
-      return connectedAddresses({ ...values, exec }, port, roll.signal)
-    }),
+    closingPorts.map(({ member, port }) => connectedAddresses(restartExecutor(member, roll), port, roll.signal)),
   )
   const connections = lists.flatMap((list) => list ?? [])
   const addresses = [...new Set(connections)].sort()

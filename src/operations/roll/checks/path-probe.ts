@@ -1,7 +1,6 @@
 /* Selects and probes the paths between members that a restart depends on. */
 
 import type { RollMember, RollView } from '../../../change/restart/view.ts'
-import { hostKind } from '../../../config/topology.ts'
 import { networkMembers } from '../../../ensemble/network/members.ts'
 import type { PathMember, PathReport, PeerAddress } from '../../../ensemble/network/model.ts'
 import { executorOf, probePaths } from '../../../ensemble/network/paths.ts'
@@ -9,6 +8,7 @@ import { addressChanges } from '../../../ensemble/preflight/server-lists.ts'
 import { predatesConfig } from '../../../hosts/survey/next-start.ts'
 import type { Membership } from '../../../net/observe/membership.ts'
 import { nullUnlessFatal } from '../../../support/errors.ts'
+import { listedAddresses } from '../../preflight/running-paths.ts'
 import { readConfig } from '../drafts/member-config.ts'
 import type { Surveys } from '../members/member-facts.ts'
 import { deployedList } from '../members/server-lists.ts'
@@ -99,19 +99,4 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
     nextConfig: async () =>
       roll.kind.phases.at(-1)?.newConfig?.(member) ?? readConfig(member, roll).catch(nullUnlessFatal),
   }
-}
-
-/** The addresses at which one server looks for another, from the first list that has a usable entry. */
-function listedAddresses(
-  lists: readonly (Membership | null | undefined)[],
-  fromId: number,
-  toId: number,
-): readonly PeerAddress[] | undefined {
-  for (const list of lists) {
-    const addresses = list?.servers.get(BigInt(toId))?.addresses
-    if (addresses === undefined) continue
-    // A wildcard is valid only in the server's own entry.
-    if (toId === fromId || addresses.every(({ host }) => hostKind(host) !== 'wildcard')) return addresses
-  }
-  return undefined
 }

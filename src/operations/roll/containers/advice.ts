@@ -1,8 +1,8 @@
 /* Says how an edit of the image or the environment of the members' containers takes effect. */
 
-import { actionMember } from '../../../change/restart/view.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { riskFlags } from '../env.ts'
+import { restartExecutor } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
 import { type ContainerDefinition, type Definition, definitionsOf, hasDataOnVolumes, isPod } from './definition.ts'
 import { type EnvironmentEdit, environmentSteps, type MemberService, servicesOf } from './services.ts'
@@ -66,10 +66,7 @@ export async function composeSteps(
   env: RollEnv,
   editOf: (service: MemberService) => EnvironmentEdit | undefined,
 ): Promise<readonly string[] | undefined> {
-  const executors = env.members.map((member) => {
-    const { exec, values } = env.actions.executor(actionMember(member), 'restart')
-    return { ...values, exec }
-  })
+  const executors = env.members.map((member) => restartExecutor(member, env))
   const services = await servicesOf(executors, env.signal)
   if (services.length < executors.length || services.some((service) => editOf(service) === undefined)) return undefined
   const edits = environmentSteps(services, (service) => editOf(service)!)

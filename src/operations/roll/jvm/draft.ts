@@ -1,7 +1,7 @@
 /* Plans the change of each member's JVM flags. */
 
 import { surveyOf } from '../../../change/restart/member-survey.ts'
-import { actionMember, type RollMember } from '../../../change/restart/view.ts'
+import type { RollMember } from '../../../change/restart/view.ts'
 import { entersContainer } from '../../../ensemble/command-routes.ts'
 import { factsScript, flagSourceOf } from '../../../ensemble/config-source.ts'
 import { isEmpty, unmetFlags, valuesIn, type WantedFlags, withStartHeap } from '../../../hosts/launcher/flags.ts'
@@ -16,7 +16,7 @@ import { GET_HOSTS } from '../../../support/advice.ts'
 import { capitalized } from '../../../support/capitalized.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { configOf } from '../drafts/member-config.ts'
-import { hostOf } from '../members/host-access.ts'
+import { hostOf, restartExecutor } from '../members/host-access.ts'
 import type { RollEnv } from '../work.ts'
 import { findEdit, findLastingEdit } from './edit.ts'
 import { sandboxLauncher } from './sandbox-launcher.ts'
@@ -37,9 +37,8 @@ export interface PlannedFlags {
   readonly memoryBytes: number | undefined
 }
 
-export function routeOf(member: RollMember, { actions, waitMs }: RollEnv): HostRoute {
-  const { exec, values } = actions.executor(actionMember(member), 'restart')
-  return { executor: { ...values, exec }, timeoutMs: waitMs }
+export function routeOf(member: RollMember, env: RollEnv): HostRoute {
+  return { executor: restartExecutor(member, env), timeoutMs: env.waitMs }
 }
 
 /**

@@ -4,12 +4,19 @@ import { actionMember, type RollMember } from '../../../change/restart/view.ts'
 import { entersContainer } from '../../../ensemble/command-routes.ts'
 import { type MemberHost, memberHost } from '../../../hosts/member-host.ts'
 import { ownerLibrary } from '../../../hosts/run-script.ts'
+import type { Executor } from '../../../net/remote/command.ts'
 import { GET_ROOT } from '../../../support/advice.ts'
 import { capitalized } from '../../../support/capitalized.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { call, quoted } from '../../../support/shell-words.ts'
 import type { RollEnv } from '../work.ts'
+
+/** How the member's restart reaches its host. `exec` is null for this machine. */
+export function restartExecutor(member: RollMember, { actions }: Pick<RollEnv, 'actions'>): Executor {
+  const { exec, values } = actions.executor(actionMember(member), 'restart')
+  return { ...values, exec }
+}
 
 export function hostOf(member: RollMember, { actions, signal }: Pick<RollEnv, 'actions' | 'signal'>): MemberHost {
   const { exec, values } = actions.executor(actionMember(member), 'restart')
@@ -25,8 +32,7 @@ export async function readMemberFile(member: RollMember, file: string, env: Roll
   if (bytes === 'missing') {
     throw failure('no such file', 'Check the path on the host or in the container of the server.')
   }
-  const { exec } = env.actions.executor(actionMember(member), 'restart')
-  throw failure('permission denied', `${accessAdvice(exec)}.`)
+  throw failure('permission denied', `${accessAdvice(restartExecutor(member, env).exec)}.`)
 }
 
 /** Advises the user how to get access to a file. */
@@ -39,7 +45,7 @@ export function accessAdvice(exec: string | null): string {
 export async function unwritableRefusal(member: RollMember, file: string, env: RollEnv): Promise<Refusal | null> {
   const { exitCode, stdout } = await hostOf(member, env).run(`${ownerLibrary()}\n${call('may_write', file)}`)
   if (exitCode === 0) return null
-  const { exec } = env.actions.executor(actionMember(member), 'restart')
+  const { exec } = restartExecutor(member, env)
   const why = `cannot replace ${file} of ${member.name}: ${whyUnwritable(stdout.toString().trim(), exec)}`
   return refusal('not-writable', why, { server: member.id, file })
 }

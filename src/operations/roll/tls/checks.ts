@@ -7,7 +7,7 @@ import type { RollMember } from '../../../change/restart/view.ts'
 import { isSince, releaseOf } from '../../../config/release.ts'
 import type { Judgement } from '../../../ensemble/judge-route.ts'
 import type { Refusal } from '../../../support/change.ts'
-import type { MemberDraft } from '../drafts/draft.ts'
+import { distinctBy } from '../../../support/group.ts'
 import { lintDrafts } from '../drafts/lint-drafts.ts'
 import { checkReplaceable } from '../drafts/replaceable.ts'
 import type { RollEnv } from '../work.ts'
@@ -21,12 +21,12 @@ export async function judgeMigration(
   env: RollEnv,
 ): Promise<Judgement> {
   const { members } = env
+  const allDrafts = phases.flatMap(({ drafts }) => drafts)
+  const lastDrafts = distinctBy(allDrafts, ({ id }) => id)
   // This check covers the whole change, from each member's current file to its last draft.
-  const fileJudgement = await checkReplaceable(
-    lastDrafts(phases).map((draft) => ({ ...draft, before: configsById.get(draft.id)! })),
-    env,
-  )
-  const checkableDrafts = lastDrafts(phases).map((draft) => ({
+  const overallDrafts = lastDrafts.map((draft) => ({ ...draft, before: configsById.get(draft.id)! }))
+  const fileJudgement = await checkReplaceable(overallDrafts, env)
+  const checkableDrafts = lastDrafts.map((draft) => ({
     ...draft,
     after: withoutPasswordFiles(draft.after, passwords.get(draft.id)!),
   }))
@@ -42,11 +42,6 @@ export async function judgeMigration(
     findings: [...fileJudgement.findings, ...(storeJudgement?.findings ?? []), ...lintJudgement.findings],
   }
 }
-
-/** The last draft of each member. */
-const lastDrafts = (phases: readonly Phase[]): readonly MemberDraft[] => [
-  ...new Map(phases.flatMap(({ drafts }) => drafts.map((draft) => [draft.id, draft]))).values(),
-]
 
 /** Returns the judgement of the first phase that is refused, or else the roll's own findings about the last phase. */
 async function lintPhases(phases: readonly Phase[], env: RollEnv): Promise<Judgement> {
