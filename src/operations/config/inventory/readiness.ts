@@ -9,8 +9,7 @@ import { observeFound } from '../../../ensemble/observe-target.ts'
 import { locateMember } from '../../../hosts/survey/locate.ts'
 import type { Survey } from '../../../hosts/survey/model.ts'
 import { nullUnlessFatal, rethrowIfFatal } from '../../../support/errors.ts'
-import type { Failure, JobReadiness, Remedies, TriedMember } from './job-needs.ts'
-import { isFailure, judgeJobs } from './job-needs.ts'
+import { type Failure, isFailure, type JobReadiness, judgeJobs, type Remedies, type TriedMember } from './job-needs.ts'
 
 const HOST_TIMEOUT_MS = 30_000
 

@@ -12,10 +12,8 @@ import type { GeneratedJoiner } from './member-files.ts'
 import { jvmOptions, type Peer } from './peer.ts'
 import { peerRequirements } from './peer-requirements.ts'
 import type { Service } from './service.ts'
-import type { ServiceInputs } from './service-source.ts'
-import { copiedTexts, privateFileOf } from './service-source.ts'
-import type { ServiceTarget } from './service-target.ts'
-import { confDirSetting, movesOf } from './service-target.ts'
+import { copiedTexts, privateFileOf, type ServiceInputs } from './service-source.ts'
+import { confDirSetting, movesOf, type ServiceTarget } from './service-target.ts'
 
 export function peerService(
   peer: Peer,

@@ -8,8 +8,7 @@ import { settingOf } from '../../../config/member.ts'
 import { CONFIG_NAME, configPathOf, type InstallPaths, quoteForUnit } from '../generate/service.ts'
 import type { Moves } from './copy.ts'
 import type { GeneratedJoiner } from './member-files.ts'
-import type { ServiceInputs } from './service-source.ts'
-import { copiedUnit, directives, peerOf } from './service-source.ts'
+import { copiedUnit, directives, peerOf, type ServiceInputs } from './service-source.ts'
 
 export type ServiceTarget = Required<Omit<InstallPaths, 'commands'>>
 

@@ -15,10 +15,8 @@ import type { GeneratedJoiner } from './member-files.ts'
 import type { Peer } from './peer.ts'
 import { peerService } from './peer-service.ts'
 import { serviceFunctions } from './service-functions.ts'
-import type { ServiceInputs } from './service-source.ts'
-import { hasInitScript, peerOf, privateFileOf } from './service-source.ts'
-import type { ServiceTarget } from './service-target.ts'
-import { targetOf } from './service-target.ts'
+import { hasInitScript, peerOf, privateFileOf, type ServiceInputs } from './service-source.ts'
+import { type ServiceTarget, targetOf } from './service-target.ts'
 import { unitService } from './unit-service.ts'
 
 /** The part of an installer that depends on where its service comes from. */

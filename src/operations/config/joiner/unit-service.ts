@@ -11,10 +11,8 @@ import {
 } from '../generate/service.ts'
 import { adaptedText } from './copy.ts'
 import type { Service } from './service.ts'
-import type { MemberUnit, ServiceInputs } from './service-source.ts'
-import { copiedUnit, directives } from './service-source.ts'
-import type { ServiceTarget } from './service-target.ts'
-import { confDirSetting, movesOf } from './service-target.ts'
+import { copiedUnit, directives, type MemberUnit, type ServiceInputs } from './service-source.ts'
+import { confDirSetting, movesOf, type ServiceTarget } from './service-target.ts'
 import type { Source } from './source.ts'
 
 const OPEN_FILES = 65_536

@@ -5,8 +5,7 @@ import type { TargetBase } from '../../../../config/inventory/build-target.ts'
 import type { Address } from '../../../../config/inventory/connect.ts'
 import { hostKind } from '../../../../config/topology.ts'
 import { hostPort } from '../../../../support/host-port.ts'
-import type { GeneratedMember, JobInputs } from './extra.ts'
-import { valueFor } from './extra.ts'
+import { type GeneratedMember, type JobInputs, valueFor } from './extra.ts'
 
 /** The TLS client address from the `server.N` entry, or else from zoo.cfg. Null if the member has no TLS port. */
 export function secureAddress(server: GeneratedMember): Address | null {

@@ -6,8 +6,7 @@ import { MIB } from '../../../../config/profiles/sizing.ts'
 import { hostKind } from '../../../../config/topology.ts'
 import { confFileNames } from '../files.ts'
 import { rendered } from '../templates.ts'
-import type { ExtraInputs, GeneratedMember } from './extra.ts'
-import { valueFor } from './extra.ts'
+import { type ExtraInputs, type GeneratedMember, valueFor } from './extra.ts'
 
 export function imageOf({ release }: ExtraInputs): string {
   return `zookeeper:${release.name}`

@@ -7,8 +7,7 @@ import type { Finding } from '../../../../support/finding.ts'
 import { quoted } from '../../../../support/shell-words.ts'
 import type { NewFile } from '../files.ts'
 import type { ReadFile } from '../output.ts'
-import type { StatefulSet } from './statefulset.ts'
-import { kubectlFor, parseQuantity, STATEFUL_SET, statefulSetIn } from './statefulset.ts'
+import { kubectlFor, parseQuantity, STATEFUL_SET, type StatefulSet, statefulSetIn } from './statefulset.ts'
 
 const CLAIMS = 'volumeClaimTemplates'
 const IMMUTABLE_FIELDS = ['serviceName', 'podManagementPolicy', 'selector', CLAIMS]

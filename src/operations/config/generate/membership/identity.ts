@@ -4,8 +4,7 @@
  */
 
 import type { ServerLine } from '../../../../config/ensemble.ts'
-import type { ServerList } from './lists.ts'
-import { hostOf } from './lists.ts'
+import { hostOf, type ServerList } from './lists.ts'
 
 export interface Renumbering {
   readonly host: string
