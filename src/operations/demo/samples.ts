@@ -8,17 +8,17 @@ import type { Guide } from './steps.ts'
 
 const DELETED = '/more/n-0000000020'
 const ZXID = '0x6b'
+const SCRATCH_PREFIX = 'zkops-demo-'
 
 /** Generates the files of three members from a hardware profile, and lints them. */
-export function showGenerate({ zkops }: Guide): Promise<void> {
-  return withTemporaryDirectory(async (directory) => {
-    const output = join(directory, 'members')
-    const facts = ['--profile', 'medium', '--ram', '8GiB', '--log-dir', '/ssd/zookeeper', '--log-device', 'ssd']
-    const servers = ['--server', 'zk1,zk2,zk3']
-    const title = 'Generate the configuration of three members with 8 GiB of memory and an SSD'
-    await zkops(title, 'config', 'generate', ...facts, ...servers, '--output', output, '-y')
-    await zkops('Lint the generated files', 'lint', output, '--zookeeper', DEFAULT_RELEASE_LINE)
-  })
+export async function showGenerate({ zkops }: Guide): Promise<void> {
+  await using scratch = await temporaryDirectory(SCRATCH_PREFIX)
+  const output = join(scratch.directory, 'members')
+  const facts = ['--profile', 'medium', '--ram', '8GiB', '--log-dir', '/ssd/zookeeper', '--log-device', 'ssd']
+  const servers = ['--server', 'zk1,zk2,zk3']
+  const title = 'Generate the configuration of three members with 8 GiB of memory and an SSD'
+  await zkops(title, 'config', 'generate', ...facts, ...servers, '--output', output, '-y')
+  await zkops('Lint the generated files', 'lint', output, '--zookeeper', DEFAULT_RELEASE_LINE)
 }
 
 /** Reads and verifies the sample log and snapshot. */
@@ -40,29 +40,22 @@ export async function showIncidents({ root, zkops, exiting }: Guide): Promise<vo
   await zkops('Read the value of a deleted znode', 'snapshot', 'cat', samples, DELETED, '--at', ZXID)
   const diff = ['snapshot', 'diff', samples, samples, '--at-a', ZXID, '--at-b', 'latest']
   await exiting([1], 'Show what changed since that point in time', ...diff)
-  await withTemporaryDirectory(async (directory) => {
-    const build = ['snapshot', 'build', samples, '--at', `before delete ${DELETED}`]
-    await zkops('Restore the state before the deletion', ...build, '--output', join(directory, 'restored'), '-y')
-  })
+  await using scratch = await temporaryDirectory(SCRATCH_PREFIX)
+  const build = ['snapshot', 'build', samples, '--at', `before delete ${DELETED}`]
+  await zkops('Restore the state before the deletion', ...build, '--output', join(scratch.directory, 'restored'), '-y')
 }
 
 /** Corrupts a copy of the samples, for when no real ensemble is available. */
-export function corruptSamples({ root, step, zkops, exiting }: Guide): Promise<void> {
-  return withTemporaryDirectory(async (directory) => {
-    const tooShort = join(directory, 'version-2', 'log.f0')
-    await step('Corrupt a copy of the data', `printf 'too short' > ${tooShort}`, async () => {
-      await cp(samplesOf(root), join(directory, 'version-2'), { recursive: true })
-      await writeFile(tooShort, 'too short')
-      return 0
-    })
-    await exiting([1], 'Find out why the server cannot start', 'data', 'doctor', directory)
-    await zkops('Apply the proposed remedy', 'repair', directory, '--remedy', 'log.header-short', '-y')
+export async function corruptSamples({ root, step, zkops, exiting }: Guide): Promise<void> {
+  await using scratch = await temporaryDirectory(SCRATCH_PREFIX)
+  const tooShort = join(scratch.directory, 'version-2', 'log.f0')
+  await step('Corrupt a copy of the data', `printf 'too short' > ${tooShort}`, async () => {
+    await cp(samplesOf(root), join(scratch.directory, 'version-2'), { recursive: true })
+    await writeFile(tooShort, 'too short')
+    return 0
   })
+  await exiting([1], 'Find out why the server cannot start', 'data', 'doctor', scratch.directory)
+  await zkops('Apply the proposed remedy', 'repair', scratch.directory, '--remedy', 'log.header-short', '-y')
 }
 
 const samplesOf = (root: string): string => relative(process.cwd(), join(root, 'templates/samples/version-2'))
-
-async function withTemporaryDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  const { directory, remove } = await temporaryDirectory('zkops-demo-')
-  await work(directory).finally(remove)
-}
