@@ -135,7 +135,7 @@ function droppedRangeFinding(run: DroppedRange, comparison: CompareDataResult): 
   const message = `not recovered from this survivor: ${range} (${plural(records, 'transaction')})`
   const evidence = { fromZxid, toZxid, records }
   const remedy = extendsFurther(run, comparison)
-    ? `To recover them up to the damage, pass --truth ${where} --accept-loss.`
+    ? `To recover them up to the damage, pass --truth ${quoted(where)} --accept-loss.`
     : undefined
   return recoverFinding('recover.left-out', 'warning', message, { file: where, zxid: fromZxid, evidence, remedy })
 }

@@ -30,7 +30,7 @@ import {
   resyncProposals,
   truncateProposals,
 } from './proposals.ts'
-import { NOTHING, type Proposal } from './remedy.ts'
+import { doctorCommand, NOTHING, type Proposal } from './remedy.ts'
 import { withoutSnapshot } from './without-snapshot.ts'
 
 export async function forRefusal(refusal: Refusal, context: RemedyContext): Promise<readonly Proposal[]> {
@@ -97,12 +97,12 @@ async function forDamagedLog({ code, file }: Refusal, context: RemedyContext): P
 }
 
 async function forUnknownType({ file }: Refusal, context: RemedyContext): Promise<readonly Proposal[]> {
-  const { serverPaths, options } = context
+  const { given, options } = context
   if (isSince(options.settings.release, '3.5.3')) {
     // This release supports every transaction type, so the record is corrupt despite its valid checksum.
     return badLogProposals(context, file!)
   }
-  const command = `zkops data doctor ${quoted(serverPaths.dir)} --zookeeper ${DEFAULT_RELEASE_LINE}`
+  const command = doctorCommand({ ...given, server: DEFAULT_RELEASE_LINE })
   const why = 'a newer release wrote the record: start the server with that release'
   return [commandProposal('doctor', command, NOTHING, why), ...resyncProposals(context)]
 }
