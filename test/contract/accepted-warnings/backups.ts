@@ -82,7 +82,6 @@ export const BACKUP_WARNINGS: AcceptedWarnings = {
   'snapshot.not-filled': 'The plan counts the missing znodes, and the input is not changed.',
   'snapshot.over-limit': 'The value is intact, and the limit of the servers is not in the file.',
   'snapshot.passed-over': 'An older snapshot and the logs give the same tree, or else that is an error.',
-  'snapshot.proved': 'It is only a note, which shares its place in the code with snapshot.unproved.',
   'snapshot.root-quota': 'The file is intact, and only some releases refuse it, which the doctor judges.',
   'snapshot.stray-copy': 'The copy is not read in place of the snapshot, and the doctor judges the start.',
   'snapshot.unproved': 'Nothing can verify the salvaged tree. The plan counts the loss, and the input is not changed.',
