@@ -9,12 +9,13 @@ const COMMENT = /(^|\s)#.*|^\s*!.*/
 export async function readMembershipEntries(
   file: string | undefined,
   servers: readonly string[] | undefined,
+  signal: AbortSignal,
 ): Promise<string[]> {
   if ((file === undefined) === (servers === undefined)) {
     throw new ZkopsError('usage', 'specify the members with either a file or --servers, but not both')
   }
   if (servers !== undefined) return servers.map(unescapeEntry)
-  const text = await readTextInput(file!, LIMITS.membership)
+  const text = await readTextInput(file!, LIMITS.membership, signal)
   return text
     .split(/[\r\n]/)
     .map((line) => unescapeEntry(line.replace(COMMENT, '').trim()))

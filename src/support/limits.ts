@@ -101,7 +101,7 @@ export function readTextFile(file: string, limit: SizeLimit): string {
 }
 
 /** Like `readTextFile`, but `-` is standard input and waiting for a pipe can be interrupted. */
-export async function readTextInput(file: string, limit: SizeLimit, signal?: AbortSignal): Promise<string> {
+export async function readTextInput(file: string, limit: SizeLimit, signal: AbortSignal): Promise<string> {
   return decodeText(await readBoundedInput(file, limit, signal))
 }
 

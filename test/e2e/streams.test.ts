@@ -54,6 +54,19 @@ test('SIGINT in the middle of a stream exits 130', { tags: ['slow'] }, async () 
   expect(stderr).toContain('Interrupted')
 })
 
+test.each(['quorum simulate -', 'reconfig apply -', 'reconfig apply --plan -'])(
+  'SIGINT ends %s while it waits for input',
+  { tags: ['slow'] },
+  async (line) => {
+    const child = spawn(process.execPath, [BIN, ...line.split(' ')], { stdio: ['pipe', 'ignore', 'ignore'] })
+    const ended = once(child, 'close')
+    // This exceeds the buffer of the pipe, so zkops is reading when the write ends.
+    await new Promise((resolve) => child.stdin.write(' '.repeat(600_000), resolve))
+    child.kill('SIGINT')
+    expect(await ended).toEqual([130, null])
+  },
+)
+
 test('slow input is printed as it arrives', async () => {
   const child = spawn(process.execPath, [BIN, 'log', 'dump', '-'], { stdio: ['pipe', 'pipe', 'ignore'] })
   const ended = new Promise((resolve) => child.on('close', resolve))

@@ -45,6 +45,7 @@ export default class QuorumSimulate extends ZkopsCommand {
       servers: listsOf(this.argv, '--servers'),
       down: flags.down?.join(',') ?? '',
       emptyReturns: flags['empty-disks'],
+      signal: this.signal,
     })
     process.exitCode = result.safe ? ExitCode.Ok : ExitCode.Findings
     return this.present(result, simulationText)

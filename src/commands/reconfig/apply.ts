@@ -41,10 +41,11 @@ export default class ReconfigApply extends OnlineChangeCommand {
       if (flags.accept?.some((risk) => risk !== 'wrong-ensemble')) {
         throw new ZkopsError('usage', 'a saved plan has its accepted risks: pass --accept when you save it')
       }
-      const saved = await readSavedPlan(flags.plan)
+      const saved = await readSavedPlan(flags.plan, this.signal)
       return this.applyPrepared(await prepareSaved(saved, await reconfigOptions(flags, this.targets), context), flags)
     }
-    const request = { kind: 'apply', entries: await readMembershipEntries(args.file, flags.servers) } as const
+    const entries = await readMembershipEntries(args.file, flags.servers, this.signal)
+    const request = { kind: 'apply', entries } as const
     const options = await reconfigOptions(flags, this.targets)
     return this.applyPrepared(await prepareReconfig({ ...options, request }, context), flags)
   }

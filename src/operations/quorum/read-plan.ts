@@ -48,8 +48,8 @@ export function planOfLists(lists: readonly string[], method: Method): ParsedPla
 }
 
 /** Throws `input.*` for an unreadable file or an invalid plan. */
-export async function readPlan(file: string, method: Method): Promise<ParsedPlan> {
-  const text = await readTextInput(file, LIMITS.simulation)
+export async function readPlan(file: string, method: Method, signal: AbortSignal): Promise<ParsedPlan> {
+  const text = await readTextInput(file, LIMITS.simulation, signal)
   const parts = emptyParts()
   try {
     const isJson = /^\s*[[{]/.test(text)

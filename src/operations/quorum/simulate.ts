@@ -23,6 +23,7 @@ export interface SimulateOptions {
   readonly down: string
   readonly failures: number | undefined
   readonly emptyReturns: boolean
+  readonly signal: AbortSignal
 }
 
 /** A server in one row of the diagram. */
@@ -112,11 +113,11 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
   }
 }
 
-async function loadPlan({ plan, servers, method }: SimulateOptions): Promise<ParsedPlan> {
+async function loadPlan({ plan, servers, method, signal }: SimulateOptions): Promise<ParsedPlan> {
   if (plan !== undefined && servers.length > 0) {
     throw new ZkopsError('usage', 'pass a plan or --servers, not both', { missing: 'argument' })
   }
-  if (plan !== undefined) return readPlan(plan, method)
+  if (plan !== undefined) return readPlan(plan, method, signal)
   if (servers.length < 2) {
     throw new ZkopsError('usage', 'pass a plan, or --servers at least twice: the current and the new membership', {
       missing: 'argument',

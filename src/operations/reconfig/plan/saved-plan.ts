@@ -23,8 +23,8 @@ import type { ReconfigBase } from './plan.ts'
 import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 
 /** Throws `input.*` if the file is not a saved plan, or was modified after it was saved. */
-export async function readSavedPlan(file: string): Promise<SavedPlan> {
-  const text = await readTextInput(file, LIMITS.savedPlan)
+export async function readSavedPlan(file: string, signal: AbortSignal): Promise<SavedPlan> {
+  const text = await readTextInput(file, LIMITS.savedPlan, signal)
   const saved = attempt(() => JSON.parse(text) as SavedPlan)
   if (typeof saved?.zkopsPlan === 'number' && saved.zkopsPlan !== PLAN_FORMAT) {
     const why = `${file} is a saved plan of version ${saved.zkopsPlan}, but this zkops reads only version ${PLAN_FORMAT}`
