@@ -5,7 +5,7 @@
 
 /** What keeping one value costs beyond its bytes. */
 const OVERHEAD_BYTES = 128
-/** The buffer is compacted when the released values exceed this and half of the kept ones. */
+/** The buffer is compacted when the released values exceed this and a quarter of the kept ones. */
 const MIN_GARBAGE_BYTES = 1 << 20
 const NOT_KEPT = -1
 
@@ -34,7 +34,7 @@ export class KeptValues {
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes
     // Pages that are never written take no memory.
-    this.#buffer = Buffer.allocUnsafeSlow(limitBytes + Math.ceil(limitBytes / 2) + MIN_GARBAGE_BYTES)
+    this.#buffer = Buffer.allocUnsafeSlow(limitBytes + Math.ceil(limitBytes / 4) + MIN_GARBAGE_BYTES)
   }
 
   /** A copy of the value; undefined if it is not kept. */
@@ -53,7 +53,7 @@ export class KeptValues {
       return
     }
     while (this.#keptBytes + cost > this.#limitBytes) this.#evictOldest()
-    if (this.#garbageBytes > this.#keptBytes / 2 + MIN_GARBAGE_BYTES) this.#compact()
+    if (this.#garbageBytes > this.#keptBytes / 4 + MIN_GARBAGE_BYTES) this.#compact()
 
     this.#buffer.set(value, this.#end)
     this.#append(holder, value.length)

@@ -11,7 +11,7 @@
 import { txnAt } from '../../formats/txnlog/decode.ts'
 import { recordOffset } from '../../formats/txnlog/scan.ts'
 import { type Finding, makeFinding } from '../../support/finding.ts'
-import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
+import { limitHeapGrowth } from '../../support/heap-growth.ts'
 import { checkStoredPath, childPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'
 import type { ReadLogsOptions } from '../read/read-logs.ts'
@@ -66,8 +66,8 @@ export interface HistoryDone extends HistoryRange {
 
 /** Events per batch: few enough to be collected in V8's young generation. */
 const EVENTS_PER_BATCH = 256
-/** From this count on, the replaced states would take more memory than the current ones. */
-const MANY_EVENTS = 100_000
+/** From this count on, garbage would take a large part of the memory. */
+const MANY_EVENTS = 50_000
 
 /** Throws `usage` for an invalid path, and `input.*` if a log path or an audit log is missing. */
 export async function* logHistory(
@@ -166,12 +166,12 @@ class HistoryScan {
 
   /** Applies one record, and appends those of its events that are within the window and the limit. */
   private appendEvents(events: HistoryEvent[], batch: HistoryBatch, row: number): void {
-    if (this.eventCount >= this.limit) this.znodes.copiesValues = false
+    if (this.eventCount >= this.limit) this.znodes.keepsValues = false
     const location = { file: batch.log.file, offset: recordOffset(batch, row) }
     for (const event of this.znodes.apply(txnAt(batch, row), location)) {
       if (!this.isInWindow(event.zxid, event.timeMs)) continue
       this.eventCount++
-      if (this.eventCount === MANY_EVENTS) limitOldSpaceGrowth()
+      if (this.eventCount === MANY_EVENTS) limitHeapGrowth()
       if (this.eventCount > this.limit) continue
       events.push(this.joinAudit === undefined ? event : { ...event, audited: this.joinAudit(event) })
     }

@@ -52,14 +52,15 @@ export class WatchedZnodes {
   private readonly states: ZnodeStates
   private readonly internAcl = aclPool()
 
-  /** Cleared by a caller that only counts the remaining events. Their values are then missing, and the rest is exact. */
-  copiesValues = true
+  /** Cleared by a caller that only counts the remaining events. They then have no values. */
+  keepsValues: boolean
   private hasSeenCreateOrDelete = false
   /** The first version that did not increase. */
   firstRegression: VersionRegression | null = null
 
   constructor(options: WatchOptions) {
     this.options = options
+    this.keepsValues = options.data
     this.states = new ZnodeStates(options.keptBytes ?? KEPT_BYTES)
   }
 
@@ -192,15 +193,15 @@ export class WatchedZnodes {
   private setData(node: KnownZnode, data: Uint8Array | null, version: number): Data {
     node.version = version
     node.dataBytes = data?.length ?? null
-    if (!this.options.data) return undefined
+    if (!this.keepsValues) return undefined
     this.states.values.release(node)
     if (data === null) return null
     this.states.values.keep(node, data)
-    return this.copiesValues ? Buffer.from(data) : undefined
+    return Buffer.from(data)
   }
 
   private dataOf(node: KnownZnode): Data {
-    if (!this.options.data || !this.copiesValues) return undefined
+    if (!this.keepsValues) return undefined
     return node.dataBytes === null ? null : this.states.values.get(node)
   }
 }
