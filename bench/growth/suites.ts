@@ -18,7 +18,8 @@ import { SHAPES, type Shape } from './shapes.ts'
 import { survey, zkops } from './survey.ts'
 
 const FILE_COMMANDS = /^(log|snapshot|data|epoch|inspect|backup)\b/
-const LIVE_COMMANDS = /^(znode|inspect|health|ensemble:(?!logs)|reconfig:show)/
+/** `ensemble divergence` needs several members, and has a suite of its own. */
+const LIVE_COMMANDS = /^(znode|inspect|health|ensemble:(?!logs|divergence)|reconfig:show)/
 const MULTI_BYTES = 900_000
 const MULTI_OPS = 1000
 
