@@ -102,9 +102,11 @@ async function inputOfThisHost(selector: Selector, need: InputNeed, targets: Res
     const { localMember } = await import('./own-member.ts')
     return localMember({ ...selector, connect: THIS_HOST }, targets)
   }
-  // A live command would prefer an inventory to this host.
-  if (input.kind === 'files')
-    targets.selectFilesInPlace(attempt(() => findInventory(targets.search)) ? THIS_HOST : undefined)
+  if (input.kind === 'files') {
+    // A live command would prefer an inventory to this host.
+    const inventory = attempt(() => findInventory(targets.search))
+    targets.selectFilesInPlace(inventory ? THIS_HOST : undefined)
+  }
   return input
 }
 

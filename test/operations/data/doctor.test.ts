@@ -338,6 +338,27 @@ describe('losses', () => {
   })
 })
 
+test.each([
+  { fixture: '3.9.5/standalone', server: '3.9.5', jvmFlags: ['-Dzookeeper.digest.enabled=false'] },
+  { fixture: '3.8.6/standalone', server: '3.4.14', jvmFlags: [] },
+])(
+  'the doctor that is advised for $server finds the separate logs',
+  { tags: ['slow'] },
+  async ({ fixture, ...options }) => {
+    const v = victim(fixture)
+    const logDir = separateLogDir(v)
+    // Only the first snapshot stays, so that the server must replay every record.
+    for (const name of v.snapshots.slice(1)) rmSync(join(v.version2, name))
+    const { prediction, remedies } = await doctor(v.dir, { ...options, logDir })
+    expect(prediction.outcome).not.toBe('serves')
+
+    const [, ...advised] = remedies[0]!.command.split(' ')
+    const { stdout } = await zkops([...advised, '--json'])
+    const { nodes } = (await doctor(v.dir, { server: '3.9.5', jvmFlags: [], logDir })).prediction
+    expect(JSON.parse(stdout).prediction).toMatchObject({ outcome: 'serves', nodes })
+  },
+)
+
 test('a built snapshot is not told to take the old logs back', { tags: ['slow'] }, async () => {
   const output = join(victim().dir, 'built')
   await zkops(['snapshot', 'build', join(output, '..'), '--at', '0x10', '--output', output, '--execute'])

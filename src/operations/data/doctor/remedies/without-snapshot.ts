@@ -19,7 +19,7 @@ import {
   type RemedyContext,
   resyncProposals,
 } from './proposals.ts'
-import { NOTHING, type Proposal, seedCommand } from './remedy.ts'
+import { doctorCommand, NOTHING, type Proposal, seedCommand } from './remedy.ts'
 import { isRepairable } from './repairable.ts'
 
 /** Covers both unusable and missing snapshots. */
@@ -33,7 +33,9 @@ export async function withoutSnapshot(context: RemedyContext): Promise<readonly 
   const { digests, lastZxidBlock } = options.settings
   const cannotReadOwnSnapshots = lastZxidBlock && !digests
   if (cannotReadOwnSnapshots && start.refusal?.code === 'data.no-valid-snapshot') {
-    const command = `zkops data doctor ${quoted(serverPaths.dir)} --zookeeper ${options.settings.release.name}`
+    // The property came from zoo.cfg or a JVM flag, so the command has neither.
+    const server = options.settings.release.name
+    const command = doctorCommand({ dir: serverPaths.dir, logDir: separateLogDir(serverPaths), server, jvmFlags: [] })
     const why =
       'this release cannot read its own snapshots if only digest.enabled=false is set: start it without that property'
     return [commandProposal('doctor', command, NOTHING, why), ...resyncProposals(context)]
@@ -124,9 +126,14 @@ async function forOldRelease({ serverPaths, options }: RemedyContext): Promise<r
 
 /** Builds a new directory beside the examined one. */
 export function buildCommand(serverPaths: ServerPaths, flag: string): string {
-  const logDirFlag = serverPaths.logs === serverPaths.snapshots ? '' : ` --log-dir ${quoted(serverPaths.logs)}`
+  const logDir = separateLogDir(serverPaths)
+  const logDirFlag = logDir === undefined ? '' : ` --log-dir ${quoted(logDir)}`
   const epoch = serverPaths.role === 'quorum' ? ' --keep-epoch' : ''
   return `zkops snapshot build ${quoted(serverPaths.dir)}${logDirFlag} ${flag}${epoch} --output ${quoted(restoredPath(serverPaths))}`
+}
+
+function separateLogDir({ logs, snapshots }: ServerPaths): string | undefined {
+  return logs === snapshots ? undefined : logs
 }
 
 /** Uses the absolute dataDir, because an argument such as `.` or a zoo.cfg cannot take a suffix. */
