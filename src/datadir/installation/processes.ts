@@ -25,6 +25,12 @@ export function localServers(): readonly LocalProcess[] {
   return candidates.map(serverProcess).filter((server) => server !== undefined)
 }
 
+/** The root of a trial start is the view of templates/exec/trial.sh. A process that has just ended may have been one. */
+function isTrialOrGone(pid: number): boolean {
+  const mounts = textOrEmptySync(`/proc/${pid}/mounts`)
+  return /^zkops \/ overlay /m.test(mounts) || textOrEmptySync(`/proc/${pid}/cmdline`) === ''
+}
+
 function serverProcess(pid: number): LocalProcess | undefined {
   const words = textOrEmptySync(`/proc/${pid}/cmdline`).split('\0')
   const mainClassIndex = words.findIndex((word) => MAIN_CLASS.test(word))
@@ -33,7 +39,7 @@ function serverProcess(pid: number): LocalProcess | undefined {
   if (!configArgument) return undefined
   // Wrappers such as sudo and tini repeat the arguments.
   const isJava = /java[^/]*$/.test(words[0]!) || textOrEmptySync(`/proc/${pid}/comm`) === 'java\n'
-  if (!isJava) return undefined
+  if (!isJava || isTrialOrGone(pid)) return undefined
   const cwd = attempt(() => readlinkSync(`/proc/${pid}/cwd`))
   if (configArgument.startsWith('/')) return { pid, words, cwd, config: configArgument }
   return { pid, words, cwd, config: cwd === undefined ? undefined : `${cwd}/${configArgument}` }

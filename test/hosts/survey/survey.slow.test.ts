@@ -5,6 +5,7 @@ import { chmodSync, chownSync, mkdirSync, readdirSync, rmSync, symlinkSync, utim
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { localServers } from '../../../src/datadir/installation/processes.ts'
 import { locateDirectories } from '../../../src/hosts/survey/locate-directories.ts'
 import { predatesConfig } from '../../../src/hosts/survey/next-start.ts'
 import { type SurveyOptions, surveyHost } from '../../../src/hosts/survey/survey.ts'
@@ -91,6 +92,32 @@ test('an id identifies a server only together with its port, and a deleted file 
   expect(await survey({}, { port: 2018 })).toMatchObject({ configSource: undefined, process: undefined })
   rmSync(config)
   expect(await survey({ config })).toMatchObject({ process: { pid }, files: { config: { status: 'missing' } } })
+})
+
+asRoot('the Java of a trial start is no server, for any user', async () => {
+  const { config } = install()
+  const [view, layer] = [scratchDirectory(), scratchDirectory()]
+  // Only a process with several threads is taken for a JVM of this machine, so Node stands in for Java.
+  const idle = '-e "console.log(); process.stdin.resume()" --'
+  // A mock of the view of trial.sh: the root is an overlay of that name.
+  const enterView = [
+    `mount -t tmpfs layer ${layer} && mkdir -p ${layer}/empty ${layer}/root/usr`,
+    `ln -s usr/lib usr/lib64 ${layer}/root && touch ${layer}/root/java`,
+    `mount -t overlay -o lowerdir=${layer}/root:${layer}/empty zkops ${view} && mount --rbind /usr ${view}/usr`,
+    `mount --bind ${process.execPath} ${view}/java`,
+    `exec chroot ${view} /java ${idle} "$@"`,
+  ]
+  await start(config, [], `unshare -m sh -c '${enterView.join(' && ')}' sh`)
+  const serverPids = () => localServers().flatMap((server) => (server.config === config ? [server.pid] : []))
+  for (const exec of ['sh -c', `${NOBODY} sh -c`]) {
+    expect(await survey({ config, exec })).toMatchObject({ process: undefined })
+  }
+  expect(serverPids()).toEqual([])
+
+  symlinkSync(process.execPath, join(layer, 'java'))
+  const pid = await start(config, [], `${layer}/java ${idle}`)
+  expect(await survey({ config })).toMatchObject({ process: { pid } })
+  expect(serverPids()).toEqual([pid])
 })
 
 test('chooses neither of two servers with one id and port at different addresses, unless their data is given', async () => {
