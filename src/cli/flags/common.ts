@@ -134,9 +134,8 @@ export const INVENTORY_MEMBERS = {
     helpValue: '<zkops.yaml>',
   }),
   ensemble: Flags.string({
-    summary: 'Ensemble in --inventory (default: the default or only one).',
+    summary: 'Ensemble in zkops.yaml (default: the default or only one).',
     helpValue: '<name>',
-    dependsOn: ['inventory'],
   }),
 }
 

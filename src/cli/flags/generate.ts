@@ -49,7 +49,7 @@ export const MEMBERS = {
   server: Flags.string({
     summary: 'Members, as [ID=]HOST[:QUORUM:ELECTION[:ROLE]][;CLIENT]. Hosts without ids are numbered from 1.',
     multiple: true,
-    exclusive: ['inventory', 'connect'],
+    exclusive: ['inventory', 'ensemble', 'connect'],
   }),
   ...INVENTORY_MEMBERS,
   ...ADDRESS,

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { readInventory } from '../../../src/ensemble/inventory/read.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { firstReleaseTemplate, regenerator } from '../../helpers/commands/config-generate.ts'
 
@@ -24,6 +25,17 @@ test('the output for five members fits 24 lines, and --verbose lists every file'
   expect(first).toContain('40 files in out/1 to out/5')
   expect(second).toContain('zoo.cfg in out/1 to out/5\n-syncLimit=5\n+syncLimit=6\n')
   for (const text of [first, second]) expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(24)
+})
+
+test('--ensemble selects from the inventory that other commands find', async () => {
+  const { root } = regenerator()
+  writeFileSync(
+    join(root, 'zkops.yaml'),
+    'ensembles:\n  prod: {servers: [{id: 1, host: a}]}\n  test: {servers: [{id: 2, host: b}]}\n',
+  )
+  const args = 'config generate --profile small --ensemble test --output out --dry-run --verbose'.split(' ')
+  expect((await zkopsInProcess(args, root)).stdout).toContain('out/2/zoo.cfg')
+  expect((await zkopsInProcess([...args, '--server', 'c'], root)).exitCode).toBe(2)
 })
 
 test.each([{}, COMPOSE, PODS, { extras: ['cron', 'timer'] } as const])(
