@@ -34,6 +34,15 @@ test("a job runs as the server's user, and names its configuration", () => {
   expect(textOf(files, '2/zkops-purge')).toContain(' zk zkops data purge --config /opt/conf/kafka.cfg ')
 })
 
+test('a member with autopurge gets a purge job only on request', () => {
+  const purging = (id: number, value: string) => ({ ...host(id), values: [{ key: 'autopurge.purgeInterval', value }] })
+  const hosts = [purging(1, '1'), purging(2, '0'), host(3)]
+  const purgeJobs = (jobs?: readonly ['purge']) =>
+    namesOf(filesFor(hosts, { extras: ['cron'], jobs }, ENSEMBLE)).filter((name) => name.endsWith('purge'))
+  expect(purgeJobs()).toEqual(['2/zkops-purge', '3/zkops-purge'])
+  expect(purgeJobs(['purge'])).toHaveLength(3)
+})
+
 const OPTIONS = { output: 'out', name: 'zookeeper' }
 const HEALTH = { extras: ['cron'], jobs: ['health'] } as const
 const ON_MEMBER = { ...ENSEMBLE, isOnMember: true }

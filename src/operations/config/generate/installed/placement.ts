@@ -6,14 +6,16 @@
  *   backup, and its age     every member's host that has the repository
  *   the only backup host    watched from the monitoring host, or else from the other members' hosts
  *   expiry                  the first member's host
+ *   purge                   every member's host that has no autopurge; with --jobs, also the others
  */
 
 import { posix } from 'node:path'
+import { purgeIntervalOf } from '../../../../config/purge-interval.ts'
 import { distinctBy } from '../../../../support/group.ts'
 import { THIS_HOST } from '../../../../support/host-address.ts'
 import { backupHostJobs } from '../extras/backup-jobs.ts'
 import { withCheckFlags } from '../extras/check-flags.ts'
-import { configOf, type GeneratedMember, hostOf, type JobInputs, userOf } from '../extras/extra.ts'
+import { configOf, type GeneratedMember, hostOf, type JobInputs, userOf, valueFor } from '../extras/extra.ts'
 import { type ExtraRequest, isJobOfKind, jobFiles } from '../extras/index.ts'
 import { hasPersonalFiles } from '../extras/job-credentials.ts'
 import type { NewFile } from '../files.ts'
@@ -42,10 +44,14 @@ export function filesFor(
   const inputs = { ...ensemble, generated }
   // Another member can use a directory as the repository only if it has mounted that.
   const backupHosts = hosts.filter((host) => host === hosts[0] || host.hasRepository)
+  const purgeHosts = request.jobs === undefined ? hosts.filter((host) => !hasAutopurge(host)) : hosts
+  const hostsFor = (file: NewFile): readonly JobHost[] => {
+    if (isJobOfKind(file, 'backup')) return backupHosts
+    return isJobOfKind(file, 'purge') ? purgeHosts : hosts
+  }
   const canRun = (file: NewFile): boolean => {
     const owner = generated.find(({ member }) => String(member.id) === posix.dirname(file.name))
-    const candidates = isJobOfKind(file, 'backup') ? backupHosts : hosts
-    return owner === undefined || candidates.some(({ member }) => member === owner.member)
+    return owner === undefined || hostsFor(file).some(({ member }) => member === owner.member)
   }
 
   const ensembleJobs = (job: string, jobInputs: JobInputs): readonly NewFile[] =>
@@ -63,6 +69,11 @@ export function filesFor(
     ...checks(generated, inputs, (jobInputs) => ensembleJobs('zkops-certs', jobInputs)),
     ...backupHostChecks(backupHosts, request, inputs),
   ]
+}
+
+function hasAutopurge(host: JobHost): boolean {
+  const interval = purgeIntervalOf(valueFor(host, 'autopurge.purgeInterval') ?? '0')
+  return interval !== undefined && interval.effectiveMs > 0
 }
 
 /** If one host takes all backups, its loss also stops the alert on old backups, so another host has to report it. */
