@@ -22,7 +22,7 @@ import {
   type Question,
   unknown,
 } from './answer.ts'
-import { configDirectoryCommand } from './config-directory.ts'
+import { CONFIG_DIRECTORY_RISK, configDirectoryCommand } from './config-directory.ts'
 import { judgeConfig } from './config-parser.ts'
 import { type DataEvidence, hasData, roleOf } from './data.ts'
 import { judgeDataDirectory } from './data-directory.ts'
@@ -224,7 +224,8 @@ function judgeConfigDirectory(id: number, next: NextStart): Outcome {
   const problem = `server ${id} cannot store the membership in ${configDir.path}: ${configDir.writable.why}`
   const command = configDirectoryCommand(survey)
   const example = command === undefined ? '' : `, as with "sudo ${command}" on each member`
-  const fault = no('config-read-only', problem, `Make that directory writable for the server${example}`)
+  const remedy = `Make that directory writable for the server${example}. ${CONFIG_DIRECTORY_RISK}`
+  const fault = no('config-read-only', problem, remedy)
   // A server that already has a dynamic file still starts. It fails only to store a later membership.
   return { ...fault, starts: config.dynamic !== null }
 }

@@ -2,6 +2,7 @@ import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { enableCommand } from '../../../src/ensemble/member-command.ts'
+import { configDirectoryCommand } from '../../../src/ensemble/preflight/config-directory.ts'
 import { judgeJobs } from '../../../src/operations/config/inventory/job-needs.ts'
 import { additionSteps } from '../../../src/operations/reconfig/checks/addition-steps.ts'
 import { superuserToCreate } from '../../../src/operations/reconfig/enable/login.ts'
@@ -93,4 +94,11 @@ test('no job on a host is ready without evidence from that host', async () => {
   const [server] = (await setUp().find()).servers
   const jobs = judgeJobs([{ server, portProblem: undefined, host: 'ssh failed', supervisor: {} }], true, {})
   expect(jobs.map(({ lacks }) => lacks)).toEqual([[], ...Array(4).fill(['server 1: ssh failed'])])
+})
+
+test("the chown of the configuration directory names the server's user, if the owner of its data shows that name", () => {
+  const configDir = { path: '/etc/zookeeper', owner: { uid: 0 }, writable: { answer: 'no' } }
+  const commandWith = (owner) => configDirectoryCommand({ configDir, dataDir: { owner }, user: { uid: 999 } } as never)
+  expect(commandWith({ uid: 999, user: 'zookeeper' })).toBe('chown zookeeper /etc/zookeeper')
+  expect(commandWith({ uid: 0, user: 'root' })).toBe('chown 999 /etc/zookeeper')
 })

@@ -7,7 +7,6 @@ import type { TargetServer } from '../../../config/inventory/target.ts'
 import { settingOf } from '../../../config/member.ts'
 import { restartActions } from '../../../ensemble/member-actions.ts'
 import { nameList } from '../../../ensemble/network/model.ts'
-import { configDirectoryCommand } from '../../../ensemble/preflight/config-directory.ts'
 import { type Supervisor, serviceOf } from '../../../hosts/supervisor/model.ts'
 import { whyUnknown } from '../../../hosts/survey/locate.ts'
 import type { Survey } from '../../../hosts/survey/model.ts'
@@ -118,12 +117,10 @@ function needsReconfig({ host, server }: TriedMember, { hasLogin, remedies }: Jo
   if (isFailure(next)) return next
 
   const setting = (key: string): string | undefined => settingOf(next.config, key)?.value.toLowerCase()
-  const chown = configDirectoryCommand(host)
-  const lead = chown === undefined ? 'Run' : `As root on the host, run "${chown}". Then run`
   if (setting('reconfigEnabled') !== 'true' && remedies.isChart) {
     return 'the chart or operator owns the membership. See: zkops help kubernetes'
   }
-  if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. ${lead}: ${remedies.enable}`
+  if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. Run: ${remedies.enable}`
   if (hasLogin || setting('skipACL') === 'yes') return undefined
   return `no login is recorded. Set auth in zkops.yaml or, if there is no superuser yet, run: ${remedies.enable}`
 }

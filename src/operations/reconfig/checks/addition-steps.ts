@@ -8,6 +8,7 @@ import { type Target, targetFlags } from '../../../config/inventory/target.ts'
 import { hostKind } from '../../../config/topology.ts'
 import { addressOfServer } from '../../../ensemble/all-hosts.ts'
 import { entersContainer } from '../../../ensemble/command-routes.ts'
+import { CONFIG_DIRECTORY_RISK } from '../../../ensemble/preflight/config-directory.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { loginFlags } from '../enable/superuser.ts'
 
@@ -40,9 +41,8 @@ export function additionSteps(addition: Addition): readonly string[] {
   const needsLogin = !hasWriteAccess && target.auth === null
   const createsLogin = needsLogin && !hasSuperuser
   const steps = initStep === undefined ? [] : [initStep]
-  steps.push(
-    ...preparations.map((command) => `Let the servers store the membership. On each member, run: sudo ${command}`),
-  )
+  const preparationLead = `Let the server store the membership beside zoo.cfg. ${CONFIG_DIRECTORY_RISK}`
+  steps.push(...preparations.map((command) => `${preparationLead}. On each member, run: sudo ${command}`))
   if (!isEnabled || createsLogin) {
     const goals = isEnabled ? [] : ['enable reconfig']
     if (createsLogin) goals.push('create a superuser')
