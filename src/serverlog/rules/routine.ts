@@ -82,6 +82,15 @@ const ROUTINES: readonly Routine[] = [
   ),
   ...group(
     {
+      writer: undefined,
+      reason:
+        'The audit log records every rejected request as an error. Clients provoke these on purpose, for example by creating a znode that may exist.',
+    },
+    // An entry without a session reports that the server failed to start.
+    [/session=0x\w+.*operation=.*result=failure/, ANY],
+  ),
+  ...group(
+    {
       writer: 'server',
       mayFlood: true,
       reason:

@@ -126,6 +126,16 @@ test('client-supplied text is not used as evidence, and secrets are not quoted',
   expect(JSON.stringify(quoted)).not.toMatch(/0000002d|#7878/)
 })
 
+test('a rejected request in the audit log is routine, but a failed start is not', async () => {
+  const audited = (fields: string) =>
+    diagnoseFiles({
+      'zk.log': `2027-01-09 22:02:25,293 [myid:1] - ERROR [main:o.a.z.a.Slf4jAuditLogger@33] - ${fields}\n`,
+    })
+  const request = 'session=0x200000a77d60000\tuser=app\tip=192.0.2.100\toperation=create\tznode=/a\tresult=failure'
+  expect(codes(await audited(request))).not.toContain('diagnose.unknown-error')
+  expect(codes(await audited('user=zk\toperation=serverStart\tresult=failure'))).toContain('diagnose.unknown-error')
+})
+
 test('a truncated gzip file is read up to the damage', async () => {
   const packed = gzipSync(
     recording('3.9.5', 'log-magic').zk1! + Array.from({ length: 3000 }, (_, i) => `${i * 7919}\n`).join(''),
