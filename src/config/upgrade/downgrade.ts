@@ -52,7 +52,7 @@ export function downgradeRefusal(
 }
 
 /** Returns why the downgrade is known to fail, if it is. --accept does not override these reasons. */
-function describeIncompatibility({ version, compresses }: RunningRelease, to: Release): string | undefined {
+export function describeIncompatibility({ version, compresses }: RunningRelease, to: Release): string | undefined {
   if (to.minor === 4 && nearestRelease(version!)!.minor > 4) {
     return `${to.name} does not start on transaction types that 3.5 added, such as those of container znodes. Export the znodes and import them into a new ensemble instead: zkops help znodes`
   }

@@ -92,7 +92,9 @@ export function compareData(before: DataSample, after: DataSample, peers: readon
   const samplesAtSameZxid = [...peers, before].filter(
     ({ zxid, isExact }) => isExact && after.isExact && zxid === after.zxid,
   )
-  if (samplesAtSameZxid.length === 0) return unknown(`${dropText}, possibly through deletions or expired sessions`)
+  if (samplesAtSameZxid.length === 0) {
+    return unknown(`cannot tell, because ${dropText}, as it also does when clients delete znodes or sessions end`)
+  }
   if (samplesAtSameZxid.some(({ znodes }) => znodes <= after.znodes)) return SAME
   return different(`${dropText}, although there are ${samplesAtSameZxid[0]!.znodes} at zxid ${hex64(zxidAfter)}`)
 }

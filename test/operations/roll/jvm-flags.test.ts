@@ -17,6 +17,7 @@ import { flagDiffs } from '../../../src/operations/roll/jvm/diff.ts'
 import type { PlannedFlags } from '../../../src/operations/roll/jvm/draft.ts'
 import { findEdit, findLastingEdit } from '../../../src/operations/roll/jvm/edit.ts'
 import { heapProblem } from '../../../src/operations/roll/jvm/heap.ts'
+import { withFlags } from '../../../src/operations/roll/jvm/phase.ts'
 import { readSavedStates } from '../../../src/operations/roll/jvm/saved.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { fakeHosts } from '../../helpers/mocks/fake-hosts.ts'
@@ -277,4 +278,12 @@ test.each(['heap', 'Xmx', 'JVMFLAGS'])('config explain %s leads to the flags', (
   expect(() => explainConfig({ subject })).toThrow(
     expect.objectContaining({ hint: expect.stringContaining('roll config --heap') }),
   )
+})
+
+test('a step says whether it creates, edits or removes a file', () => {
+  const before = { files: { '/a': null, '/b': 'old', '/c': 'old' }, flags: {} }
+  const after = { files: { '/a': 'new', '/b': 'new', '/c': null }, flags: {} }
+  const drafts = [{ id: 1, unit: undefined, before, after }]
+  const phase = withFlags({ isDone: () => true } as never, drafts, { undo: '', backup: '' }, {} as never)
+  expect(phase.detail!({ id: 1 } as never)).toBe('creates /a, edits /b, removes /c')
 })

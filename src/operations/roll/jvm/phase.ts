@@ -9,6 +9,11 @@ import { installFlags } from './install.ts'
 import type { FlagDraft } from './saved.ts'
 import { flagProblem } from './verify.ts'
 
+function actionOn(path: string, { before, after }: FlagDraft): string {
+  if (after.files[path] === null) return 'removes'
+  return before.files[path] === null ? 'creates' : 'edits'
+}
+
 /** Extends the phase that installs zoo.cfg. `undo` is the command that restores the saved files, and `backup` their place. */
 export function withFlags(
   configPhase: RollPhase,
@@ -24,8 +29,7 @@ export function withFlags(
   return {
     ...configPhase,
     detail(member) {
-      const { files = {} } = draftOf(member)?.after ?? {}
-      const changes = Object.entries(files).map(([path, text]) => `${text === null ? 'removes' : 'new'} ${path}`)
+      const changes = pathsOf(member).map((path) => `${actionOn(path, draftOf(member)!)} ${path}`)
       if (!keepsConfig(member)) changes.unshift(configPhase.detail!(member))
       return changes.join(', ') || 'the files have the flags'
     },

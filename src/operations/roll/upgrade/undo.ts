@@ -6,9 +6,8 @@
 import { actionMember, type RollMember, votersIn } from '../../../change/restart/view.ts'
 import { nearestRelease, releaseOf } from '../../../config/release.ts'
 import { changesBetween } from '../../../config/upgrade/changes.ts'
-import { DOWNGRADE, downgradeRefusal } from '../../../config/upgrade/downgrade.ts'
+import { DOWNGRADE, describeIncompatibility, downgradeRefusal } from '../../../config/upgrade/downgrade.ts'
 import { memberActions } from '../../../ensemble/member-actions.ts'
-import type { Refusal } from '../../../support/change.ts'
 import type { Reversal, RollEnv, RollWork } from '../work.ts'
 import { trapRefusal } from './checks.ts'
 import { installRelease, sandboxActions } from './sandbox.ts'
@@ -27,17 +26,18 @@ export function undoOf(
     return { undo: 'roll each member back to its previous release with --member', isCommand: false }
   }
   // Judges the way back for a placeholder member that already runs the new release.
-  const refusalWith = (accept: readonly string[]): Refusal | null =>
-    downgradeRefusal([{ id: 0, version: to }], from, accept)
-  const isRefusedEvenIfAccepted =
-    refusalWith([DOWNGRADE]) !== null || trapRefusal(changesBetween(nearestRelease(to)!, releaseOf(from)!)) !== null
-  if (isRefusedEvenIfAccepted) {
-    return { undo: `not possible: a return to ${from} is refused. Take a backup first`, isCommand: false }
+  const upgraded = { id: 0, version: to }
+  const previous = releaseOf(from)!
+  const obstacle =
+    describeIncompatibility(upgraded, previous) ?? trapRefusal(changesBetween(nearestRelease(to)!, previous))?.why
+  if (obstacle !== undefined) {
+    const undo = `not possible, so take a backup first. A return to ${from} is refused, because ${obstacle}`
+    return { undo, isCommand: false }
   }
 
   const upgradesAll = pendingMembers.length === env.observer.first.members.length
   const memberFlag = upgradesAll ? '' : ` --member ${pendingMembers.map(({ id }) => id).join(',')}`
-  const downgradeFlag = refusalWith(env.accept) === null ? '' : ` --accept ${DOWNGRADE}`
+  const downgradeFlag = downgradeRefusal([upgraded], from, env.accept) === null ? '' : ` --accept ${DOWNGRADE}`
   // If an only server is down, no member reports a release.
   const unknownReleaseFlag = votersIn(env.observer.first).length === 1 ? ' --accept unknown-release' : ''
   const command = `zkops roll upgrade --to ${from}${memberFlag}${env.flags}${downgradeFlag}${unknownReleaseFlag}`
