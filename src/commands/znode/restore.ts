@@ -58,8 +58,9 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
       live: treeEnsemble(liveOptions(flags), this.targets),
       isForLive: true,
     }
-    const input = await openInput({ ...this.input(flags), ...source }, 'tree')
-    const tree = await openOfflineTree(input).catch((error: unknown) => rethrowSourceError(error, flags.from))
+    const explain = (error: unknown): Promise<never> => rethrowSourceError(error, flags.from)
+    const input = await openInput({ ...this.input(flags), ...source }, 'tree').catch(explain)
+    const tree = await openOfflineTree(input).catch(explain)
     const { prune, 'show-secrets': showSecrets } = flags
     const options = {
       ...this.changeOptions(flags, args.znode),

@@ -3,6 +3,7 @@
  * errors and missing changes. The ancestors of the subtree are planned next, and then the subtree itself.
  */
 
+import { existsSync } from 'node:fs'
 import { type CheckedDeletion, checkDeletion } from '../../backup/later-deletion.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { tallyWarning } from '../../change/znodes/findings.ts'
@@ -38,8 +39,12 @@ export interface RestoreOptions extends ChangeOptions {
   readonly showSecrets?: boolean
 }
 
-/** An export is easily mistaken for a restore source, so the error suggests the command that imports it. */
+/** An export, or a path on a member, is easily mistaken for a restore source. The error then says what to do instead. */
 export async function rethrowSourceError(error: unknown, from: string | undefined): Promise<never> {
+  if (isCode(error, 'input.missing') && from !== undefined && !existsSync(from)) {
+    const hint = error.hint ?? '--from names a path on this machine. To read the files of a member, omit it.'
+    throw new ZkopsError(error.code, error.message, { file: error.file, hint })
+  }
   if (!isCode(error, 'input.damaged-snapshot') || from === undefined || !(await looksLikeExport(from))) throw error
   const hint = `If the file was written by "zkops znode export", load it with "zkops znode import". ${EXACT_COPY}`
   throw new ZkopsError(error.code, error.message, { file: error.file, offset: error.offset, hint })

@@ -19,3 +19,9 @@ test.each([
     hint: expect.stringContaining(command),
   })
 })
+
+test('a missing --from is said to be a path on this machine', async () => {
+  const args = 'znode restore /app --from missing --connect 127.0.0.1:1 --dry-run --json'.split(' ')
+  const { stdout } = await zkopsInProcess(args, directory)
+  expect(JSON.parse(stdout).error).toMatchObject({ code: 'input.missing', hint: expect.stringContaining('omit it') })
+})
