@@ -1,4 +1,7 @@
-/* Encryption of data objects in the age format. */
+/*
+ * Encryption of data objects in the age format. age-encryption stays at 0.3, because 0.4 rejects a mix of classic and
+ * post-quantum recipients. A repository's recipients cannot be changed, so one with such a mix would take no more backups.
+ */
 import type { Decrypter, Encrypter } from 'age-encryption'
 import { ZkopsError } from '../support/errors.ts'
 import { LIMITS, readTextFile } from '../support/limits.ts'

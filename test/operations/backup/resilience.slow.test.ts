@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { generateIdentity, identityToRecipient } from 'age-encryption'
+import { generateHybridIdentity, generateIdentity, identityToRecipient } from 'age-encryption'
 import { beforeEach, expect, test } from 'vitest'
 import { requireDecryptable } from '../../../src/backup/encryption.ts'
 import { decodeDocument, encodeDocument } from '../../../src/backup/format.ts'
@@ -111,14 +111,9 @@ test('a new repository needs a recipient that zkops can decrypt for', async () =
   expect(existsSync(repo)).toBe(false)
   expect(() => requireDecryptable(['age1tagpq1qqqq'])).toThrow()
   expect(() => requireDecryptable(['age1pq1qqqq'])).not.toThrow()
-  await create(
-    repo,
-    member,
-    '--recipient',
-    hardware,
-    '--recipient',
-    await identityToRecipient(await generateIdentity()),
-  )
+  // age-encryption 0.4 rejects this mix of a classic and a post-quantum key, which existing repositories may have.
+  const postQuantum = await identityToRecipient(await generateHybridIdentity())
+  await create(repo, member, '--recipient', hardware, '--recipient', postQuantum)
 })
 
 test('an archiver stores nothing while its repository is missing, and fails if it is still missing at exit', async () => {
