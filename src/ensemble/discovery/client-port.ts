@@ -41,6 +41,6 @@ export function unknownPortError(port: number, place: string, report: HostReport
   const hasUnreadConfig = outsideContainers(report).some(({ unread }) => unread?.status === 'denied')
   const permission = hasUnreadConfig && !report.isRoot ? 'A zoo.cfg there cannot be read: pass --sudo. ' : ''
   return new ZkopsError('usage', `no server with client port ${port} was found ${place}`, {
-    hint: `${permission}If the server is stopped, name another member, or replace /clientPort=${port} with the path of its zoo.cfg. If the port is forwarded, as by a tunnel, a load balancer or a container, name the server's own host or container.`,
+    hint: `${permission}If the server is stopped, name another member, or replace /clientPort=${port} with the path of its zoo.cfg. If the port is forwarded, as by a tunnel or a load balancer, name the server's own host or container.`,
   })
 }

@@ -19,13 +19,20 @@ interface Attachment {
   readonly Aliases?: readonly string[] | null
 }
 
+/** The ports of the host for each port of a container, such as `2181/tcp`. */
+type PortMap = Readonly<Record<string, readonly { readonly HostPort?: string }[] | null>> | null
+
 export interface ListedContainer extends InspectedContainer {
   readonly Name?: string
   readonly HostConfig?: InspectedContainer['HostConfig'] & {
     readonly ExtraHosts?: readonly string[] | null
     readonly NetworkMode?: string
+    readonly PortBindings?: PortMap
   }
-  readonly NetworkSettings?: { readonly Networks?: Readonly<Record<string, Attachment>> | null }
+  readonly NetworkSettings?: {
+    readonly Networks?: Readonly<Record<string, Attachment>> | null
+    readonly Ports?: PortMap
+  }
 }
 
 export const nameOf = ({ Name = '' }: ListedContainer): string => Name.replace(/^\//, '')

@@ -64,7 +64,7 @@ async function pinEngine(address: ContainerAddress, search: Search): Promise<Pin
 }
 
 /** Whether only the engine's own network could have given `host` an address. */
-async function isContainerName(host: string, origin: ListedContainer): Promise<boolean> {
+export async function isContainerName(host: string, origin: ListedContainer): Promise<boolean> {
   if (mayResolveElsewhere(host, origin)) return false
   return (await addressesOf(host).catch(() => [])).length === 0
 }

@@ -1,6 +1,6 @@
 /*
  * Finds an ensemble from an ssh:// address whose host has no server of its own, but one in a container. The peers are
- * containers on the hosts in its server list.
+ * containers of the same engine, or on the hosts in its server list.
  */
 
 import type { TargetServer } from '../../config/inventory/target.ts'
@@ -8,17 +8,17 @@ import { hostKind } from '../../config/topology.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { bareAddress, hostAddressText, type SshAddress } from '../../support/host-address.ts'
 import { unbracketed } from '../../support/host-port.ts'
-import { quoted } from '../../support/shell-words.ts'
 import { addressOfServer } from '../all-hosts.ts'
 import { isPlainHost } from '../network/script.ts'
 import { listServers } from './ask.ts'
 import { candidatesIn, placeOf, runsOnHost, selectedIn } from './choose.ts'
-import { confirmPeer } from './confirm-peer.ts'
+import { type Candidate, selectContainers, severalContainers } from './choose-container.ts'
+import { unknownPortError } from './client-port.ts'
+import { hasList } from './confirm-peer.ts'
 import { type ContainerHosts, containerOnHost } from './container-hosts.ts'
-import { type ListedContainer, mayHaveServer, mounts, nameOf, runningFirst } from './container-names.ts'
-import { askNamedContainer, listContainers } from './containers.ts'
-import { memberIdOf, type Sighted } from './member-id.ts'
-import { findMembers, listedHostOf, type NamedServer, namedServer } from './members.ts'
+import { type ListedContainer, mayHaveServer, mounts, nameOf, namesakesOf, runningFirst } from './container-names.ts'
+import { askNamedContainer, type Engine, isContainerName, listContainers, peersInEngine } from './containers.ts'
+import { findMembers, listedHostOf, type NamedServer, namedServer, ownMemberOf } from './members.ts'
 import type { Discovery, FoundMember, Reach, Search, Way } from './model.ts'
 import { withStanding } from './outsider.ts'
 import type { HostReport } from './report.ts'
@@ -27,15 +27,7 @@ import { judgeStanding, listOf, type Standing } from './standing.ts'
 
 const TOOLS = ['docker', 'podman'] as const
 
-type Tool = (typeof TOOLS)[number]
-
-interface Candidate {
-  readonly tool: Tool
-  readonly container: ListedContainer
-  readonly way: Way
-}
-
-function wayIntoContainer(address: SshAddress, tool: Tool, name: string, { sudo }: Search): Way {
+function wayIntoContainer(address: SshAddress, tool: Candidate['tool'], name: string, { sudo }: Search): Way {
   const exec = `${sshExec(address, address.host, false)} ${sudo ? 'sudo -n ' : ''}${tool} exec -i ${name} sh -c {command}`
   return { name: `container ${name} at ${hostAddressText(bareAddress(address))}`, exec, host: address.host }
 }
@@ -46,18 +38,54 @@ export async function discoverInContainers(
   hostReport: HostReport,
   search: Search,
 ): Promise<Discovery | undefined> {
-  const chosen = await chooseContainer(await candidatesOn(address, hostReport, search), address, search)
-  if (chosen === undefined) return undefined
-  const { tool, container, way } = chosen
-  search.onChosen?.({ description: way.name, isImplicit: false, lacksRoot: false })
-  const named = namedServer(address, way, await askNamedContainer(way, container, search))
+  const candidates = await withServers(await candidatesOn(address, hostReport, search), address, search)
+  const selected = selectContainers(candidates, address.clientPort)
+  const [first, ...others] = selected
+  if (first === undefined) {
+    const lacksPort = candidates.length > 0 && selectedIn(hostReport, address).length === 0
+    if (lacksPort) throw unknownPortError(address.clientPort!, placeOf(bareAddress(address)), hostReport)
+    return undefined
+  }
+  const description = others.length === 0 ? first.way.name : hostAddressText(address)
+  search.onChosen?.({ description, isImplicit: false, lacksRoot: false })
+  if (others.length === 0) return discoverFrom(first, undefined, address, search)
+
+  // Like processes, several containers stand for their ensemble if all are members of it.
+  const ambiguity = severalContainers(selected, candidates, address)
+  if (first.sighted === undefined || !hasList(first.sighted.server)) throw ambiguity
+  const discovery = await discoverFrom(first, ambiguity, address, search)
+  const isMember = ({ way }: Candidate): boolean =>
+    discovery.members.some(({ reach }) => 'way' in reach && reach.way.exec === way.exec)
+  if (!others.every(isMember)) throw ambiguity
+  return discovery
+}
+
+async function discoverFrom(
+  { tool, container, containers, way, sighted }: Candidate,
+  ambiguity: ZkopsError | undefined,
+  address: SshAddress,
+  search: Search,
+): Promise<Discovery> {
+  const report = sighted?.report ?? (await askNamedContainer(way, container, search))
+  // The port has selected the container, in which the server may have another.
+  const named = { ...namedServer(bareAddress(address), way, report), ambiguity }
   const hosts: ContainerHosts = {
     known: named.server,
     usualName: nameOf(container),
     wayInto: (host, name) => wayIntoContainer({ ...address, host }, tool, name, search),
   }
+  const engine: Engine = { containers, origin: container, wayTo: (name) => hosts.wayInto(address.host, name) }
+  const reachInEngine = peersInEngine(engine, named, search)
+  const namesContainer = (host: string): boolean =>
+    namesakesOf(host, container, containers).some((namesake) => namesake !== container)
+  const entries = [...(named.server.settings?.ensemble.servers.values() ?? [])]
+  const listsContainers = entries.some(({ addresses }) => addresses.some(({ host }) => namesContainer(host)))
 
-  async function reachPeer({ id, host: listedHost }: Pick<TargetServer, 'id' | 'host'>): Promise<Reach> {
+  async function reachPeer(peer: TargetServer): Promise<Reach> {
+    const { id, host: listedHost } = peer
+    // Beside the names of containers, one that leads nowhere is that of a removed container.
+    const isInEngine = listsContainers && (namesContainer(listedHost) || (await isContainerName(listedHost, container)))
+    if (isInEngine) return reachInEngine(peer)
     // A loopback address means the named host, and never this machine.
     const sharesHost = hostKind(listedHost) !== 'other' || listedHost === listedHostOf(named)
     const entry = { id, host: sharesHost ? address.host : listedHost }
@@ -69,10 +97,13 @@ export async function discoverInContainers(
   }
 
   const members = await findMembers(named, reachPeer)
+  const discovery: Discovery = { ...ownMemberOf(named), members, via: 'exec' }
+  // The names of containers are no hosts to log in to, and lead nowhere outside their engine.
+  if (listsContainers) return discovery
   const sharedExec = hosts.wayInto('{host}', hosts.usualName).exec
   const standing =
     (await copyStanding(members, named, container, hosts, search)) ?? (await listStanding(members, named, address))
-  return withStanding({ ownId: named.id, members, via: 'exec', sharedExec }, way, standing)
+  return withStanding({ ...discovery, sharedExec }, way, standing)
 }
 
 /**
@@ -93,60 +124,34 @@ async function candidatesOn(address: SshAddress, hostReport: HostReport, search:
     runningFirst(listings[i] ?? [])
       .filter((container) => (runsServer(container) || mayHaveServer(container)) && isPlainHost(nameOf(container)))
       .filter(hasHostData)
-      .map((container) => ({ tool, container, way: wayIntoContainer(address, tool, nameOf(container), search) })),
+      .map((container) => ({
+        tool,
+        container,
+        containers: listings[i]!,
+        way: wayIntoContainer(address, tool, nameOf(container), search),
+      })),
   )
   // Podman can be installed under the name docker too.
   return candidates.filter(({ container }, i) => candidates.findIndex((one) => one.container.Id === container.Id) === i)
 }
 
-/** Throws `usage` if several containers have servers. A stopped one counts too, because it may be the operator's reason. */
-async function chooseContainer(
+/** If there is a choice to make, asks the containers, and drops those that have no server. */
+async function withServers(
   candidates: readonly Candidate[],
-  address: SshAddress,
+  { clientPort }: SshAddress,
   search: Search,
-): Promise<Candidate | undefined> {
-  if (candidates.length < 2) return candidates[0]
+): Promise<readonly Candidate[]> {
+  if (candidates.length < 2 && clientPort === undefined) return candidates
   const reports = await Promise.all(candidates.map(({ way }) => listServers(way, search, () => true)))
-  const sightings = candidates.flatMap((candidate, i) => {
+  const withServer = candidates.flatMap((candidate, i) => {
     const report = reports[i]!
     // A container that cannot be asked, such as a paused one, may have a server.
-    if (report instanceof ZkopsError) return [{ candidate, sighted: undefined }]
-    const [server] = selectedIn(report, address)
-    return server === undefined ? [] : [{ candidate, sighted: { server, report } as Sighted | undefined }]
+    if (report instanceof ZkopsError) return [candidate]
+    const [server] = candidatesIn(report)
+    return server === undefined ? [] : [{ ...candidate, sighted: { server, report } }]
   })
-  const [first, ...others] = sightings
-  const rivals = others.filter(({ sighted }) => !isReplacedBy(first!.sighted, sighted))
-  if (rivals.length === 0) return first?.candidate
-  throw severalContainers(
-    [first!, ...rivals].map(({ candidate }) => candidate),
-    address,
-  )
-}
-
-/** Whether `other` is a stopped container of the member that `running` has, as an upgrade by hand leaves it. */
-function isReplacedBy(running: Sighted | undefined, other: Sighted | undefined): boolean {
-  if (running?.server.process === undefined || other === undefined || other.server.process !== undefined) return false
-  const id = memberIdOf(running)
-  return id !== undefined && typeof confirmPeer(id, other.report, running.server) !== 'string'
-}
-
-function severalContainers(candidates: readonly Candidate[], address: SshAddress): ZkopsError {
-  const lines = candidates.map(({ tool, container }) => {
-    const name = nameOf(container)
-    const engineHost = hostAddressText(bareAddress(address))
-    const selected = hostAddressText(
-      tool === 'docker' ? { scheme: tool, name, host: engineHost } : { scheme: tool, name },
-    )
-    const place = tool === 'docker' ? '' : ', on that host'
-    return `  --connect ${quoted(selected)}  (${container.State?.Status}${place})`
-  })
-  return new ZkopsError('usage', `there are ${candidates.length} containers with servers ${placeOf(address)}`, {
-    hint: [
-      'If their client ports differ, append /clientPort=PORT to the address. Otherwise pass one of these:',
-      ...lines,
-    ].join('\n'),
-    hasExample: true,
-  })
+  // An only container is kept, because its failure explains why it has no server.
+  return candidates.length === 1 && withServer.length === 0 ? candidates : withServer
 }
 
 /** A container does not know the addresses of its host, so the host that the lists name for its id is asked. */

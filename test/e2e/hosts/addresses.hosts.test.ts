@@ -97,7 +97,8 @@ describeInFull('one address', () => {
     const witness = await startWitness(network, [1, 2, 3])
     await dailyJobs(type, project.target)
     expect(await type('sudo zkops data purge --execute', 2)).toMatch(/only in a container.*docker:\/\//s)
-    expect(await type('zkops ensemble status -c ssh://zk9', 2)).toContain('docker://shop-zk1-1?host=ssh://zk9')
+    expect(await type('zkops ensemble status -c ssh://zk9')).toContain('3 of 3 voters synced')
+    expect(await type('zkops data ls -c ssh://zk9', 2)).toMatch(/3 containers.*shop-zk1-1/s)
 
     await type('docker exec shop-zk2-1 truncate -s 0 /data/version-2/currentEpoch && docker stop shop-zk2-1')
     await project.serving(1, 3)
