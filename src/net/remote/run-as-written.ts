@@ -42,7 +42,7 @@ async function runInSession(
   try {
     const spawned = spawnCommand(command, session.invocation, options, spawn)
     child = spawned.child
-    if (child.pid === undefined) throw cannotStartError(command.text, await spawned.startError())
+    if (child.pid === undefined) throw cannotStartError(command.text, session.invocation, await spawned.startError())
     const result = await new RunningCommand(child, child.pid, options, timer).complete()
     if (session.wasRefused(result.output)) return 'refused'
     const connectionErrors = await session.connectionErrors(result.exitCode)
@@ -72,13 +72,14 @@ function spawnCommand(
   try {
     return spawn(mergesOutput ? withMergedOutput : invocation, input === undefined ? 'ignore' : 'pipe')
   } catch (error) {
-    throw cannotStartError(text, error)
+    throw cannotStartError(text, invocation, error)
   }
 }
 
-function cannotStartError(text: string, cause: unknown): ZkopsError {
-  const why = systemErrorCode(cause) ?? 'unknown'
-  return new ZkopsError('environment.command', `cannot start ${text} (${why})`, {
+function cannotStartError(text: string, { program }: Invocation, cause: unknown): ZkopsError {
+  const code = systemErrorCode(cause) ?? 'unknown'
+  const why = code === 'ENOENT' ? `: the program ${program} was not found on this machine` : ''
+  return new ZkopsError('environment.command', `cannot start ${text}${why} (${code})`, {
     cause,
     hint: 'Check that the program is installed on this host and that the command in the inventory is correct.',
   })

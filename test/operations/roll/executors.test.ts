@@ -43,7 +43,7 @@ test.each([
   [`sh -c 'sh -c "$0" | head -n 2'`, 'does not preserve'],
   ['nice sh -c {command}', 'Remove {command} from exec'],
   ['false', 'exit code 1'],
-  ['/no/such/program', 'ENOENT'],
+  ['/no/such/program', 'the program /no/such/program was not found'],
 ])('exec: %s is refused in the plan', { tags: ['slow'] }, async (exec, why) => {
   await using hosts = await fakeHosts()
   for (const kind of [restartKind, setting('snapCount=6000')]) {
