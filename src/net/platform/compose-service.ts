@@ -35,17 +35,18 @@ export async function readComposeService(inspection: Inspection): Promise<Compos
 
   const inspectImage = async (image: string | undefined): Promise<InspectedImage | undefined> =>
     image === undefined ? undefined : objectIn(await run(container.engineCommand('image', 'inspect', image)))
-  const [ownImage, nextImage] = await Promise.all([inspected.Image, service.image].map(inspectImage))
-  const differences = {
+  const [written, ownImage, nextImage] = await Promise.all([
+    project.asWritten(name!),
+    inspectImage(inspected.Image),
+    inspectImage(service.image),
+  ])
+  return {
+    recreate,
     ...compareService(service, inspected, ownImage, nextImage),
     replacedMounts: replacedMounts(service, project.volumes, inspected),
+    mayDependOnShell:
+      written === undefined || VARIABLE_WITH_DEFAULT.test(JSON.stringify([written.image, written.environment])),
   }
-  if (!differences.hasNewImage && differences.changedVariables.length === 0) return { recreate, ...differences }
-
-  const written = await project.asWritten(name!)
-  const mayDependOnShell =
-    written === undefined || VARIABLE_WITH_DEFAULT.test(JSON.stringify([written.image, written.environment]))
-  return { recreate, ...differences, mayDependOnShell }
 }
 
 export function variablesOf(inspected: InspectedImage | undefined): ReadonlyMap<string, string | undefined> {

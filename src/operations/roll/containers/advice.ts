@@ -14,6 +14,8 @@ export interface AdvisedRoll {
   readonly flags: string
   readonly riskFlags: string
   readonly hasDataOnVolumes: boolean
+  /** The edit is one of the environment in the Compose files of all members. */
+  readonly editsEnvironment?: boolean | undefined
 }
 
 /** One --exec for all members. It has placeholders if their commands differ only in the host name or the id. */
@@ -47,6 +49,11 @@ export function applyAdvice(definitions: readonly Definition[], roll: AdvisedRol
   if (!roll.hasDataOnVolumes) {
     return `${needsNew}. The data directories are not known to be on volumes, so move them there first`
   }
+  const recreatesByItself = ({ restart, compose }: ContainerDefinition): boolean =>
+    restart === 'keeps' && compose !== undefined && !compose.hasNewImage && !compose.mayDependOnShell
+  if (roll.editsEnvironment && containers.every(recreatesByItself)) {
+    return `${needsNew}. To recreate them one at a time, run: ${roll.command}${roll.riskFlags}`
+  }
   const withExec = (exec: string): string => `${roll.command} --exec ${quoted(exec)}${roll.riskFlags}`
   const exec = recreateExec(containers)
   if (exec !== undefined) return `${needsNew}. To recreate them one at a time, run: ${withExec(exec)}`
@@ -70,11 +77,17 @@ export async function composeSteps(
   const services = await servicesOf(executors, env.signal)
   if (services.length < executors.length || services.some((service) => editOf(service) === undefined)) return undefined
   const edits = environmentSteps(services, (service) => editOf(service)!)
-  return edits.length === 0 ? undefined : [...edits, await adviceToApply('zkops roll restart', env)]
+  if (edits.length === 0) return undefined
+  return [...edits, await adviceToApply('zkops roll restart', env, undefined, { editsEnvironment: true })]
 }
 
 /** Like `applyAdvice`, for the members of a roll. `command` is such as "zkops roll restart". Throws `interrupted`. */
-export async function adviceToApply(command: string, env: RollEnv, known?: readonly Definition[]): Promise<string> {
+export async function adviceToApply(
+  command: string,
+  env: RollEnv,
+  known?: readonly Definition[],
+  { editsEnvironment = false } = {},
+): Promise<string> {
   const { members, observer, flags, accept } = env
   const definitions = known ?? (await definitionsOf(members, env))
   const inContainers = members.filter(({ id }) => definitions.some((one) => one.member.id === id && !isPod(one)))
@@ -85,5 +98,6 @@ export async function adviceToApply(command: string, env: RollEnv, known?: reado
     flags,
     riskFlags: riskFlags(accept),
     hasDataOnVolumes: !onVolumes.includes(false),
+    editsEnvironment,
   })
 }
