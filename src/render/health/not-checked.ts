@@ -2,6 +2,7 @@ import type { HealthResult } from '../../operations/health/check.ts'
 import type { RuleCheck } from '../../operations/health/checks.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupDefinedBy } from '../../support/group.ts'
+import { listText } from '../../support/plural.ts'
 
 const nameOf = (code: string): string => code.slice('health.'.length)
 const isDiskUsage = ({ code }: RuleCheck): boolean => code === 'health.disk-usage'
@@ -45,20 +46,22 @@ const SUBJECTS: readonly (readonly [subject: string, rules: RegExp])[] = [
   ['quorum', /./],
 ]
 
-function subjectsOf(rules: readonly RuleCheck[]): readonly string[] {
-  const rows = rules.map(({ code }) => SUBJECTS.find(([, names]) => names.test(nameOf(code))))
-  return SUBJECTS.filter((row) => rows.includes(row)).map(([subject]) => subject)
+/** The members on which any of the rules was not checked. Empty if one was checked nowhere. */
+function placeOf(rules: readonly RuleCheck[]): string {
+  const lists = rules.map(({ notCheckedOn }) => notCheckedOn)
+  if (lists.includes(undefined)) return ''
+  const names = new Set(lists.flatMap((list) => list!.split(/, | and /)))
+  return ` on ${listText([...names].sort(new Intl.Collator('en', { numeric: true }).compare))}`
 }
 
-/** Such as "backups, clocks; restart, disks on server 2". */
+/** Names each subject once, as in "backups, clocks; restart, disks on server 2". */
 function subjectsText(uncheckedRules: readonly RuleCheck[]): string {
-  const everywhere = subjectsOf(uncheckedRules.filter(({ notCheckedOn }) => notCheckedOn === undefined))
-  const parts = everywhere.length === 0 ? [] : [everywhere.join(', ')]
-  for (const [members, rules] of groupDefinedBy(uncheckedRules, ({ notCheckedOn }) => notCheckedOn)) {
-    const subjects = subjectsOf(rules).filter((subject) => !everywhere.includes(subject))
-    if (subjects.length > 0) parts.push(`${subjects.join(', ')} on ${members}`)
-  }
-  return parts.join('; ')
+  const rulesByRow = Map.groupBy(uncheckedRules, ({ code }) => SUBJECTS.find(([, names]) => names.test(nameOf(code))))
+  const rows = SUBJECTS.filter((row) => rulesByRow.has(row))
+  return [...Map.groupBy(rows, (row) => placeOf(rulesByRow.get(row)!))]
+    .sort(([a], [b]) => a.length - b.length)
+    .map(([place, group]) => group.map(([subject]) => subject).join(', ') + place)
+    .join('; ')
 }
 
 /** At most one line. */

@@ -132,9 +132,11 @@ test('the summary names subjects, and the members if it is not all', () => {
   const checks = [
     ...['backup-age', 'heap-tree', 'heap', 'next-start'].map((name) => unknown(name)),
     ...['disk-usage', 'swapped', 'no-spare'].map((name) => unknown(name, 'server 2')),
+    unknown('zxid-lag', 'server 2'),
+    unknown('digest-mismatch', 'server 1 and server 2'),
   ]
   expect(notCheckedSummary({ checks, findings: [] } as unknown as HealthResult)).toEqual([
-    'not checked: restart, heap, backups; disks, quorum on server 2',
+    'not checked: restart, heap, backups; disks, quorum on server 2; data on server 1 and server 2',
   ])
 })
 
