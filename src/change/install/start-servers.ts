@@ -2,7 +2,6 @@
 
 import { surveyHost } from '../../hosts/survey/survey.ts'
 import { type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
-import { hex64 } from '../../support/bigint.ts'
 import { clock } from '../../support/clock.ts'
 import { nullUnlessFatal, ZkopsError } from '../../support/errors.ts'
 import type { LoggedCause } from '../restart/commands.ts'
@@ -82,7 +81,8 @@ function progressText(member: ObservedMember): string {
   const platform = platformOf(member)
   if (platform?.isCrashLoop) return `is in a crash loop: ${platform.reason}`
   if (answer === null) return 'does not answer yet'
-  if (serves(member)) return `is in sync${answer.zxid ? ` at zxid ${hex64(answer.zxid)}` : ''}`
+  // The zxid is left out, because a leader reports its new epoch, and a follower its last transaction.
+  if (serves(member)) return 'is in sync'
   return `is looking for the leader or syncing${answer.zabState ? ` (${answer.zabState})` : ''}`
 }
 

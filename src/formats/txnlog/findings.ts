@@ -34,7 +34,7 @@ export const LOG_FINDINGS = {
     evidence:
       'The length is negative, exceeds jute.maxbuffer plus its extra size, or extends past the end of the file although valid records follow. The finding states whether the record is intact at that length.',
     remedy:
-      'If the record is intact, start the server with the larger jute.maxbuffer. Otherwise follow the remedy for log.checksum.',
+      'If the record is intact, start the server with the larger jute.maxbuffer. Otherwise the log is damaged: see "zkops explain log.checksum".',
     source: 'BinaryInputArchive.checkLength, "Unreasonable length"; Util.readTxnBytes',
   },
   'log.end-mark': {

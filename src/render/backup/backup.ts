@@ -51,8 +51,8 @@ function rangeRow(label: string, { fromZxid, toZxid, fromTime, toTime, confirmed
 /** `confirmedZxid` is the last zxid that is known to be committed, or 0 if there is none yet. */
 function confirmedText(confirmedZxid: bigint, toZxid: bigint): string {
   if (confirmedZxid === toZxid) return 'all'
-  if (confirmedZxid === 0n) return 'not yet; all is logged'
-  return `up to ${hex64(confirmedZxid)}; the rest is logged`
+  if (confirmedZxid === 0n) return 'none yet; all can be restored'
+  return `up to ${hex64(confirmedZxid)}; the rest can be restored too`
 }
 
 /** Announces that a new repository was initialized. */

@@ -38,7 +38,7 @@ export function findingLines(
   if (consequenceOf) addDetail('cause:', `probably ${consequenceOf}, above`)
   if (alternatives) {
     const codes = alternatives.join(', ')
-    addDetail('unsure:', `the log alone does not distinguish this from ${codes}; pass the data directory as well`)
+    addDetail('unsure:', `only the data files distinguish this from ${codes}`)
   }
   if (isActionable) {
     addDetail('remedy:', remedy)
