@@ -159,7 +159,9 @@ function mountedFileRegeneration(file: string, { point, options, root }: Mount):
       remedy: 'Edit that object, or the Helm values that create it',
     }
   }
-  if (point === file || options.split(',').includes('ro')) {
+  // A read-only root, such as that of a temporary container, is not mounted from anywhere that could be edited.
+  const isReadOnlyMount = point !== '/' && options.split(',').includes('ro')
+  if (point === file || isReadOnlyMount) {
     return {
       reason: `is ${point === file ? 'a bind mount' : 'on a read-only mount'}`,
       remedy: 'Edit the file where it is mounted from',

@@ -74,7 +74,11 @@ function judgeIdentity(
     }
   }
   const accept = options.accept === undefined ? '' : `, or pass --accept ${RISK}`
-  return refuse(route, RISK, `${message}.${podAdvice(route)} Make myid readable for the remote command${accept}`)
+  const isDown = !member.up && result.state === 'unreachable'
+  const remedy = isDown
+    ? 'Bring it back with the steps of "zkops diagnose"'
+    : 'Make myid readable for the remote command'
+  return refuse(route, RISK, `${message}.${podAdvice(route)} ${remedy}${accept}`)
 }
 
 function probePeers(

@@ -9,6 +9,7 @@ import { factsScript, regenerationOf } from '../../ensemble/config-source.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { viewOf } from '../../ensemble/preflight/config-parser.ts'
 import { startsAtBoot, volumesLast } from '../../ensemble/preflight/host-risks.ts'
+import { composeRemedy } from '../../hosts/compose-remedy.ts'
 import { memberHost } from '../../hosts/member-host.ts'
 import { locateMember, whyUnknown } from '../../hosts/survey/locate.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
@@ -71,7 +72,7 @@ async function memberConfig(server: InventoryServer, signal: AbortSignal): Promi
   const source = regenerationOf(stdout.toString(), isContainer)
   if (source === undefined) return loaded
   const message = `the file ${source.reason}`
-  const remedy = `${source.remedy}.`
+  const remedy = `${(await composeRemedy(server, survey, signal)) ?? source.remedy}.`
   const { file } = loaded.member
   const note: Finding = lintFinding('config.generated', 'INFO', message, { file, remedy })
   return { ...loaded, member: { ...loaded.member, isGenerated: true }, findings: [...loaded.findings, note] }

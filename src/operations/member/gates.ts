@@ -11,11 +11,12 @@ import type { Election } from '../../ensemble/election.ts'
 import { type Answer, firstRefusal, warningsOf } from '../../ensemble/preflight/answer.ts'
 import { judgeNextFlags } from '../../ensemble/preflight/launcher.ts'
 import { judgeStart } from '../../ensemble/preflight/proof.ts'
+import { composeRemedy } from '../../hosts/compose-remedy.ts'
 import { requireReachableAfterStop } from '../../hosts/survey/container.ts'
 import { isUnknownStart, nextStartOf } from '../../hosts/survey/next-start.ts'
-import type { Refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { asksForConsent } from './consent.ts'
-import { changesFiles, leadsToStart, needsStart } from './course.ts'
+import { changesFiles, leadsToStart, needsStart, type Situation } from './course.ts'
 import { courseRefusal } from './course-refusals.ts'
 import { type MemberDraft, podWorkOf } from './draft.ts'
 import { idleRefusal, memberStopRefusal } from './refusals.ts'
@@ -94,7 +95,11 @@ async function safetyRefusal(draft: MemberDraft): Promise<Refusal | null> {
 async function changeRefusal({ request, env, situation, course, movesPod }: MemberDraft): Promise<Refusal | null> {
   const { refused, edits, view, member, copy } = situation
   // A supervisor starts the server as soon as the advice has been followed, so the advice passes the gate of a join.
-  if (leadsToStart(situation)) return (await joinOutlook(view, situation, env)).refused ?? refused
+  if (leadsToStart(situation)) {
+    return (
+      (await joinOutlook(view, situation, env)).refused ?? (await composeRefusal(situation, request.signal)) ?? refused
+    )
+  }
   if (refused !== null) return refused
   if (changesFiles(situation)) {
     const filesRefusal = editRefusal(edits) ?? (await inputRefusal(edits, request.signal))
@@ -106,6 +111,17 @@ async function changeRefusal({ request, env, situation, course, movesPod }: Memb
   const situationRefusal = courseRefusal(situation)
   if (situationRefusal !== null) return situationRefusal
   return startsOnHost ? startRefusal(member, copy.survey, env, 'stop') : null
+}
+
+/** No repair of the files helps a container whose settings come from a Compose file. */
+async function composeRefusal(
+  { findings, member, copy }: Situation,
+  signal: AbortSignal,
+): Promise<Refusal | undefined> {
+  if (!findings.some(({ code }) => code === 'data.config')) return undefined
+  const remedy = await composeRemedy(copy.host.executor, copy.survey, signal)
+  if (remedy === undefined) return undefined
+  return refusal('other-command', `the settings of ${member.name} keep it from starting. ${remedy}`)
 }
 
 /** The election that the member will join. Undefined if there is a leader, or if the member stays stopped. */

@@ -179,6 +179,14 @@ test.each([
   expect(steps).toEqual([...expected, 'zkops health check'])
 })
 
+test.each([
+  ['config.rejected', 'Recreate it.'],
+  ['diagnose.port-in-use', 'zkops data repair --member 1'],
+])('a container of Compose with %s is started by: %s', (code, start) => {
+  const steps = recoveryOf([{ ...DOWN, composeRemedy: 'Recreate it' }, LEADER, FOLLOWER], [fault(code, 1)])
+  expect(textsOf(steps)).toEqual([`Remove ${code}.`, start, 'zkops health check'])
+})
+
 test('a fault that is over needs no step', () => {
   expect(recoveryOf([LEADER, FOLLOWER, FOLLOWER], [fault('log.crc', 1, { past: true })])).toEqual([])
 })

@@ -77,6 +77,8 @@ test.each([
   ['image=bitnami', false, undefined],
   ['image=pulsar', true, 'zookeeper.configData'],
   ['image=official', true, 'ZOO_CFG_EXTRA'],
+  ['image=official\nmount=/ ro /', true, 'ZOO_CFG_EXTRA'],
+  ['mount=/conf ro /srv/conf', false, 'read-only mount'],
   ['image=official\nmount=/conf rw /srv/conf', true, undefined],
   ['', true, 'not on a persistent volume'],
   ['', false, undefined],

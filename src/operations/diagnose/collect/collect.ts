@@ -10,6 +10,7 @@ import { dirname } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
+import { composeRemedy } from '../../../hosts/compose-remedy.ts'
 import { putOwnFile } from '../../../io/replace-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import type { Limits } from '../../../net/remote/capture.ts'
@@ -107,8 +108,11 @@ export async function collectBundle(options: CollectOptions): Promise<CollectedB
     surveyedMembers.map(async (surveyedMember, i) => {
       const { loggedSign, ...collected } = await collectMember(surveyedMember, request)
       progress.update(++doneCount)
-      const checkResult = findInHealthCheck(surveyedMember.server, health)
-      const member = { ...collected, ...livenessOf(collected.process, checkResult), clockOffsetMs: offsets[i] ?? null }
+      const { server, survey } = surveyedMember
+      const checkResult = findInHealthCheck(server, health)
+      const liveness = livenessOf(collected.process, checkResult)
+      const remedy = liveness.platform && !liveness.answered ? await composeRemedy(server, survey, signal) : undefined
+      const member = { ...collected, ...liveness, clockOffsetMs: offsets[i] ?? null, composeRemedy: remedy }
       if (surveyedMember.problem !== undefined) return member
       const hasDeadThread = checkResult?.hasDeadThread ?? false
       const hasDamagedLogs = health.findings.some((finding) => isAboutDamagedLogs(finding, member.id))

@@ -49,7 +49,7 @@ export function openBundles(directories: readonly string[]): BundleEvidence {
       ensemble,
       collectedAt,
       since,
-      members: members.map(({ problemCauses: _causes, ...member }) => member),
+      members: members.map(({ problemCauses: _causes, composeRemedy: _remedy, ...member }) => member),
     })),
     origins: new Map(bundles.flatMap(logOrigins)),
     notes: (logs) => bundles.flatMap((bundle) => collectionNotes(bundle, new Set(logs.map(({ file }) => file)))),

@@ -133,6 +133,7 @@ const MEMBER = record({
       older: flag,
     }),
   ),
+  composeRemedy: optional(text),
   problems: list(text),
   // A kind that a later release has added is accepted, and has no remedy.
   problemCauses: optional(list(record({ kind: text, execFailed: optional(flag) }))),

@@ -31,6 +31,8 @@ export interface CollectionProblem extends ProblemCause {
 export interface StoredMember extends CollectedMember {
   /** One entry for each of `problems`. Absent in bundles of earlier releases. */
   readonly problemCauses?: readonly ProblemCause[]
+  /** How to correct the settings of a container of Compose that is down. */
+  readonly composeRemedy?: string | undefined
 }
 
 export function storedProblems(

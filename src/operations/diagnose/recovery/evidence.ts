@@ -15,6 +15,8 @@ import type { DiagnosedServer, MemberCondition, Present } from '../result.ts'
 export interface HostFacts extends Pick<CollectedMember, 'id' | 'access' | 'platform' | 'readReason' | 'fileFaults'> {
   /** The program that has printed the log of a container, such as kubectl. */
   readonly container: string | undefined
+  /** How to correct the settings of a container of Compose that is down. */
+  readonly composeRemedy?: string | undefined
   /** The content of currentEpoch, or NaN. */
   readonly epoch: number
   /** The highest epoch in the name of a snapshot or log. */

@@ -71,6 +71,9 @@ export function isDamage({ code, evidence, severity }: Draft, { access, faults }
 export const damageOf = (member: MemberFacts): Draft | undefined =>
   member.faults.find((fault) => isDamage(fault, member))
 
+export const failsOnSettings = ({ code }: Pick<Step, 'code'>): boolean =>
+  code !== undefined && START_FAULT.test(code) && isObstacleCode(code)
+
 const isPendingEdit = ({ code }: Draft): boolean => code === 'health.file-differs' || code === 'health.restart-pending'
 
 const HOLD_BACK =
@@ -81,8 +84,7 @@ export function withEditsHeldBack(
   findings: readonly Draft[],
   isPresent: (finding: Draft) => boolean,
 ): readonly Draft[] {
-  const failsOnFiles = ({ code }: Draft): boolean => START_FAULT.test(code) && isObstacleCode(code)
-  if (!findings.filter(isPresent).some(failsOnFiles)) return findings
+  if (!findings.filter(isPresent).some(failsOnSettings)) return findings
   const isAppliedByRestart = (finding: Draft): boolean =>
     isPendingEdit(finding) || finding.code === 'health.stale-store'
   return findings.map((finding) => (isAppliedByRestart(finding) ? { ...finding, remedy: HOLD_BACK } : finding))

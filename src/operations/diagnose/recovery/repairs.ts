@@ -7,7 +7,15 @@ import { isExit, isSymptom } from '../finding-roles.ts'
 import { isDataFault } from '../problem.ts'
 import type { MemberCondition } from '../result.ts'
 import { type Evidence, hasHostAccess, isError, type MemberFacts } from './evidence.ts'
-import { cannotBeStarted, damageOf, isDamage, isObstacle, obstaclesOf, purgeSteps } from './obstacles.ts'
+import {
+  cannotBeStarted,
+  damageOf,
+  failsOnSettings,
+  isDamage,
+  isObstacle,
+  obstaclesOf,
+  purgeSteps,
+} from './obstacles.ts'
 import {
   ensembleStep,
   memberStep,
@@ -111,6 +119,12 @@ function startOf(member: MemberFacts, evidence: Evidence): readonly Step[] {
   // The purge of a full claim releases the pod, which then starts by itself.
   const purge = member.faults.flatMap((fault) => purgeSteps(fault, member, evidence))
   if (purge.length > 0 && member.platform?.state !== 'held') return purge
+  const { name, composeRemedy, hasData } = member
+  // An empty member is left to the repair, which decides whether it may vote.
+  if (composeRemedy !== undefined && hasData !== false && obstaclesOf(member, evidence).some(failsOnSettings)) {
+    const why = `${name} keeps its settings until its container is replaced`
+    return [{ why, manual: `${composeRemedy}.`, isNextFor: member.faults }]
+  }
   // The repair command checks the files, and also starts a member whose files are intact.
   return [memberStep('repair', member, startReason(member, evidence), evidence)]
 }

@@ -11,11 +11,13 @@ import { nextStartFor } from '../../../ensemble/preflight/judge.ts'
 import { nextVersionOf, type PendingChange, pendingLaunch } from '../../../ensemble/preflight/pending.ts'
 import { passwordFiles, securityFiles } from '../../../ensemble/preflight/start-files.ts'
 import { isServing } from '../../../ensemble/stop/forced-snapshot.ts'
+import { composeRemedy } from '../../../hosts/compose-remedy.ts'
 import type { Texts } from '../../../hosts/launcher/launcher.ts'
 import { bytesOf, isUnknownStart } from '../../../hosts/survey/next-start.ts'
 import { throwIfRefused } from '../../../support/change.ts'
 import { type Preflight, type PreflightMember, preflight } from '../../preflight/preflight.ts'
 import { readReplays, replayAnswers } from '../../preflight/replay.ts'
+import { restartExecutor } from '../members/host-access.ts'
 import { knownRelease, releaseFor, type Surveys } from '../members/member-facts.ts'
 import { executorOf } from '../members/runtime.ts'
 import { listInUse } from '../members/server-lists.ts'
@@ -87,15 +89,25 @@ export async function rollPreflight(
     auth,
     signal,
   })
-  const answers = preflightResult.answers
-    .filter((answer) => isInScope(answer, scope))
-    .map((answer) => refuseUntestedStart(answer, members))
+  const answers = await Promise.all(
+    preflightResult.answers
+      .filter((answer) => isInScope(answer, scope))
+      .map((answer) => withComposeRemedy(refuseUntestedStart(answer, members), view, surveys, roll)),
+  )
   const ofReplays = dueMembers.flatMap((member) => replayAnswers(member, replays.get(member.id)!))
   const pending = members.flatMap((member) => {
     const next = nextStartFor(member)
     return isUnknownStart(next) ? [] : [[member.id, pendingLaunch(member, next)] as const]
   })
   return { ...preflightResult, answers: [...answers, ...ofReplays], pending: new Map(pending) }
+}
+
+/** The preflight reads the present container, so its refusal would outlast a correction of the Compose file. */
+async function withComposeRemedy(answer: Answer, view: RollView, surveys: Surveys, roll: Roll): Promise<Answer> {
+  const member = view.members.find(({ id }) => id === answer.server)
+  if (answer.answer !== 'no' || !answer.fault.startsWith('config.') || member?.ready !== false) return answer
+  const remedy = await composeRemedy(restartExecutor(member, roll), surveys.get(member.id), roll.signal)
+  return remedy === undefined ? answer : { ...answer, remedy }
 }
 
 /** The files that the first step of a member installs. One that it removes counts as empty. */
