@@ -2,8 +2,10 @@
 
 import type { Judgement } from '../../../ensemble/judge-route.ts'
 import { nameList } from '../../../ensemble/network/model.ts'
+import { composeRemedy } from '../../../hosts/compose-remedy.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { rollFinding } from '../findings.ts'
+import { restartExecutor } from '../members/host-access.ts'
 import type { Unplanned } from '../work.ts'
 import { adviceToApply } from './advice.ts'
 import { type Definition, dataPathsOf, definitionsOf, isPod } from './definition.ts'
@@ -91,7 +93,10 @@ export async function judgeContainers(ids: readonly number[], roll: Unplanned): 
   const onlyStarts = !isUpgrade && unapplied.every(({ member }) => !member.ready)
   const isUncertain = unapplied.every((one) => one.isUncertain)
   if (onlyStarts || isUncertain || accept.includes(SAME_CONTAINER)) {
-    return { refused: null, findings: [rollFinding('roll.same-container', 'warning', problem)] }
+    const member = roll.members.find(({ id }) => id === unapplied[0]!.member.id)!
+    const remedy = onlyStarts ? await composeRemedy(restartExecutor(member, roll), undefined, roll.signal) : undefined
+    const details = remedy === undefined ? {} : { remedy: `${remedy}.` }
+    return { refused: null, findings: [rollFinding('roll.same-container', 'warning', problem, details)] }
   }
 
   const edit = unapplied.find((one) => one.edit !== undefined)?.edit
