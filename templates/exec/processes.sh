@@ -8,19 +8,16 @@ setting() { sed -n "s/[[:space:]]*\$//; /^[[:space:]]*$1[[:space:]]*[=:[:space:]
 absolute() { case $1 in /* | "") printf "%s\n" "$1" ;; *) [ -z "$2" ] || printf "%s\n" "$2/$1" ;; esac; }
 same() { [ -n "$1" ] && { [ "${1%/}" = "${2%/}" ] || [ "$1" -ef "$2" ]; }; }
 
-# The Java of a trial start has the server's arguments. Every user can see that its root is the view of trial.sh.
-is_trial() { grep -qs "^zkops / overlay " "$1/mounts"; }
-
 # Prints "/proc/PID CONFIG" for each server. Wrappers such as sudo and tini repeat the arguments, but are not java.
 list_servers() {
   for file in $(grep -l "zookeeper[.]server[.].*Mai[n]" /proc/[0-9]*/cmdline); do
-    if is_trial "${file%/*}"; then continue; fi
-    read -r program <"${file%/*}/comm"
-    if [ "$program" = java ]; then program=.; else program="java[^/]*\$"; fi
+    # The Java of a trial start has the server's arguments. Every user can see that its root is the view of trial.sh.
+    ! grep -q "^zkops / " "${file%/*}/mounts" || continue
+    program="java[^/]*\$"
+    ! grep -qx java "${file%/*}/comm" || program=.
     words "$file" | sed -n "1{\\,$program,!q;}; /^org[.]apache[.]zookeeper[.]server[.].*Main\$/{n;p;q;}" | {
       IFS= read -r name || exit
-      case $name in /*) ;; *) name=$(absolute "$name" "$(readlink "${file%/*}/cwd")") ;; esac
-      printf "%s %s\n" "${file%/*}" "$name"
+      printf "%s %s\n" "${file%/*}" "$(absolute "$name" "$(readlink "${file%/*}/cwd")")"
     }
   done
 }

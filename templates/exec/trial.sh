@@ -79,7 +79,7 @@ read_plan() {
 }
 
 # Gives each mount an overlay in memory. Sockets do not work through one. A boot empties /run, and /tmp if that is in memory.
-# The name "zkops" keeps the trial's Java from counting as a server: see is_trial in processes.sh.
+# The name "zkops" keeps the trial's Java from counting as a server: see list_servers in processes.sh.
 mount_view() {
   local mounts target type options layer count=0
   mounts=$(findmnt -rn -o TARGET,FSTYPE,VFS-OPTIONS | awk '$1 !~ /^\/(dev|proc|sys)(\/|$)/ { top[$1] = $0 } END { for (at in top) print top[at] }' | sort)

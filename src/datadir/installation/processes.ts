@@ -28,7 +28,7 @@ export function localServers(): readonly LocalProcess[] {
 /** The root of a trial start is the view of templates/exec/trial.sh. A process that has just ended may have been one. */
 function isTrialOrGone(pid: number): boolean {
   const mounts = textOrEmptySync(`/proc/${pid}/mounts`)
-  return /^zkops \/ overlay /m.test(mounts) || textOrEmptySync(`/proc/${pid}/cmdline`) === ''
+  return /^zkops \/ /m.test(mounts) || textOrEmptySync(`/proc/${pid}/cmdline`) === ''
 }
 
 function serverProcess(pid: number): LocalProcess | undefined {
