@@ -176,11 +176,12 @@ async function podsOf({ members }: Overview, target: Target, options: DetailOpti
   const selects = (...codes: readonly Rule['code'][]): boolean => options.rules.some(({ code }) => codes.includes(code))
   const withStarts = hostScopeOf(options) !== 'none' && selects('health.next-start', 'health.restart-pending')
   const withServices = selects('health.service-unready')
-  const isNeeded = withStarts || withServices || selects('health.pod-unready')
+  const withNodes = selects('health.domain-majority')
+  const isNeeded = withStarts || withServices || withNodes || selects('health.pod-unready')
   const hasExec = target.servers.some(({ exec }) => exec !== null)
   if (!isNeeded || !hasExec || members.every(({ answer }) => answer === null)) return undefined
   const { readMemberPods } = await import('./pods.ts')
-  return readMemberPods(members, target, { withStarts, withServices }, options.signal)
+  return readMemberPods(members, target, { withStarts, withServices, withNodes }, options.signal)
 }
 
 /** Runs beside the survey, so that it adds little time. The roles are settled by then, so it changes none. */

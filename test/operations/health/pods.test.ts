@@ -86,6 +86,30 @@ test.each([
   expect(toCheckMore?.includes('list on endpointslices') ?? false).toBe(denied.length > 0)
 })
 
+/** Puts the pods on these nodes, in a cluster of `size` nodes. A pending pod has none. */
+const placed = (nodes: readonly (string | undefined)[], size: number) => (objects) => {
+  for (const [i, pod] of ofKind(objects, 'Pod').entries()) pod.spec.nodeName = nodes[i]
+  const others = objects.filter(({ kind }) => kind !== 'Node')
+  const cluster = Array.from({ length: size }, (_, i) => ({ kind: 'Node', metadata: { name: `n${i + 1}` } }))
+  objects.splice(0, objects.length, ...others, ...cluster)
+}
+
+test.each([
+  [['n1', 'n2', 'n3'], 3, [], 'ok', []],
+  [['n1', 'n2', undefined], 3, [], 'ok', []],
+  [['n2', 'n2', 'n3'], 3, [], 'warning', ['warning: 2 of the 3 voters are on node n2']],
+  [['n2', 'n2', undefined], 3, [], 'warning', ['warning: 2 of the 3 voters are on node n2']],
+  [['n1', 'n1', 'n1'], 3, [], 'warning', ['warning: 3 of the 3 voters are on node n1']],
+  [['n1', 'n1', 'n1'], 1, [], 'ok', ['info: 3 of the 3 voters are on node n1']],
+  [['n1', 'n1', 'n1'], 1, ['node'], 'warning', ['warning: 3 of the 3 voters are on node n1']],
+  [['n2', 'n2', 'n3'], 3, ['pod'], 'unknown', []],
+])('pods on %j of %d nodes, with a Role that denies %j, are %s', async (nodes, size, denied, status, texts) => {
+  const { view, found } = findings({ pods: await recordedReports('healthy', { edit: placed(nodes, size), denied }) })
+  const isOwn = ({ code }): boolean => code === 'health.domain-majority'
+  expect(found.filter(isOwn).map(({ severity, message }) => `${severity}: ${message.split(':')[0]}`)).toEqual(texts)
+  expect(checksOf(view, RULES.filter(isOwn), limits, found).checks).toMatchObject([{ status }])
+})
+
 test.each([
   ['OnDelete', 'warning'],
   ['RollingUpdate', 'info'],

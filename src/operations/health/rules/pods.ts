@@ -13,12 +13,13 @@ import { isUnexaminedPod } from '../restart-summary.ts'
 import { type Issue, memberRule, metric, type Rule, rule } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
-const reportOf = (member: ObservedMember, { pods }: HealthView): PodReport | undefined => pods?.get(memberKey(member))
+export const reportOf = (member: ObservedMember, { pods }: HealthView): PodReport | undefined =>
+  pods?.get(memberKey(member))
 
 const podsOf = (view: HealthView): readonly Pod[] => view.members.flatMap((member) => reportOf(member, view)?.pod ?? [])
 
 /** Requires `hasData` of every member that is a pod and responds. */
-const podNeed = (hasData: (report: PodReport) => boolean): Rule['needs'] =>
+export const podNeed = (hasData: (report: PodReport) => boolean): Rule['needs'] =>
   allOf(
     memberNeed('pod', (member, view) => !member.answer || !isUnexaminedPod(member, view)),
     memberNeed('role', (member, view) => {
