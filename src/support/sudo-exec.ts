@@ -5,9 +5,13 @@ const USES_SUDO = /(^|[\s/'"])(sudo|doas)\s/
 const SSH_WITHOUT_COMMAND =
   /^(\S*\/)?ssh( +-\w*[BbcDEeFIiJLlmOoPpQRSWw] +('[^']*'|"[^"]*"|[^\s'"])+| +-\S+)* +[^\s-]\S*$/
 const LOCAL_PROGRAM = /^(\S*\/)?((ba|da)?sh -c|(docker|podman|nerdctl|kubectl|oc) )/
+const KUBECTL = /^(\S*\/)?(kubectl|oc) /
 const AS_OTHER_USER = /(sudo|doas)( +-\w+)* +(-\w*u|--user)/
 
 export const runsAsRoot = (exec: string): boolean => USES_SUDO.test(exec) && !AS_OTHER_USER.test(exec)
+
+/** Such a command runs as the container's user, whoever starts it. */
+export const entersPod = (exec: string): boolean => KUBECTL.test(exec)
 
 /** The same command if it has sudo already. Undefined if it is unknown where sudo belongs. */
 export function execWithSudo(exec: string): string | undefined {

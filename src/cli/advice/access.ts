@@ -3,7 +3,7 @@
 import { GET_HOSTS, GET_ROOT, OMIT_SUDO, SUDO_EXEC, TO_CHECK_MORE } from '../../support/advice.ts'
 import { capitalized } from '../../support/capitalized.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { gainsFromSudo, runsAsRoot } from '../../support/sudo-exec.ts'
+import { entersPod, gainsFromSudo, runsAsRoot } from '../../support/sudo-exec.ts'
 import type { Invocation } from './invocation.ts'
 import { isPodAddress, lineThrough, lineWith, namesMember } from './repeat.ts'
 import { maskUserText, replaceOwnWords } from './user-text.ts'
@@ -89,7 +89,12 @@ function hasRoot({ selection }: Invocation): boolean {
   return servers.length > 0 && servers.every(({ exec }) => exec !== null && runsAsRoot(exec))
 }
 
+function isOnPods({ selection }: Invocation): boolean {
+  return selection?.servers.some(({ exec }) => exec !== null && entersPod(exec)) ?? false
+}
+
 function wayToRoot(invocation: Invocation): Way | undefined {
+  if (isOnPods(invocation)) return { instruction: "check that the container's user can read the server's files" }
   const line = lineAsRoot([], invocation)
   if (line !== undefined) return { line }
   const inventory = invocation.selection?.inventory

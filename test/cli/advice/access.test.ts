@@ -83,6 +83,12 @@ test.each([
   expect(/let exec|--sudo/i.test(completeText(NEEDS_ROOT, run))).toBe(isAsked)
 })
 
+test('sudo is not advised for pods', () => {
+  const servers = [{ id: 1, exec: 'kubectl exec -i {pod} -- sh -c' }]
+  const run = { ...RUNS.inventory, takesSudo: true, selection: { ...RUNS.inventory.selection, servers } }
+  expect(completeText(NEEDS_ROOT, run)).toMatch(/^Check that the container's user/)
+})
+
 test('a sudo that allows no shell leads to the same command without it', () => {
   const run = { ...RUNS.address, command: 'roll:restart', argv: ['-c', 'ssh://zk4', '--sudo'] }
   expect(completeText(`Or ${OMIT_SUDO}.`, run)).toBe('Or run: zkops roll restart -c ssh://zk4')
