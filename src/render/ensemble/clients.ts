@@ -72,7 +72,9 @@ export function sessionsText(result: EnsembleSessions, style: Style): string {
     sessionRows.length === 0 ? '' : `\n${columnsText([SESSION_COLUMNS, ...sessionRows], [3, 5, 6])}`,
     sessions.length === 1 ? ephemeralPathsText(sessions[0]!) : '',
     omittedText(result.omittedSessions, style),
-    result.heavy ? '' : `${color.dim('Pass --heavy to list the ephemeral znodes of each session.')}\n`,
+    result.heavy || sessions.length === 0
+      ? ''
+      : `${color.dim('Pass --heavy to list the ephemeral znodes of each session.')}\n`,
   ].join('')
 }
 

@@ -20,7 +20,9 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
     sessionTable(result),
     omittedText(result.omittedSessions, style),
     ...NOTES.map((note) => `${color.dim(note)}\n`),
-    result.heavy ? '' : `${color.dim('Pass --heavy to list the watched paths and the watching sessions.')}\n`,
+    result.heavy || noneReports(result.members)
+      ? ''
+      : `${color.dim('Pass --heavy to list the watched paths and the watching sessions.')}\n`,
   ].join('')
 }
 
@@ -30,9 +32,12 @@ const NOTES = [
   'Servers do not list child watches. A session counts once per path.',
 ] as const
 
+const noneReports = (members: readonly WatchesMember[]): boolean =>
+  members.every(({ all, data }) => all === null && data === null)
+
 function totalsText(members: readonly WatchesMember[]): string {
   const sum = (field: 'all' | 'data' | 'children') => members.reduce((total, member) => total + (member[field] ?? 0), 0)
-  if (members.every(({ all, data }) => all === null && data === null)) return 'no member reports its watches'
+  if (noneReports(members)) return 'no member reports its watches'
   if (members.every(({ all }) => all === null)) {
     return `${countOf(sum('data'), 'watch', 'watches')} on data or existence`
   }

@@ -122,6 +122,7 @@ session            client              server  timeout  op       age  ephemerals
   expect(sessionsText(one, PLAIN)).toMatch(
     / 2\n {2}\/app\/b\\u202e\n {2}and 1 more\nPass --heavy to list the ephemeral znodes/,
   )
+  expect(sessionsText({ ...one, sessions: [] }, PLAIN)).not.toContain('--heavy')
 })
 
 test('watches: shows counts, fan-out and watching sessions', async () => {
@@ -171,4 +172,6 @@ Servers do not list child watches. A session counts once per path.
   const light: EnsembleWatches = { ...result, heavy: false, paths: null, sessions: null, omittedPaths: 0 }
   await expectValid('ensemble-watches', light)
   expect(watchesText(light, PLAIN)).toContain('Pass --heavy')
+  const members = light.members.map((member) => ({ ...member, all: null, data: null }))
+  expect(watchesText({ ...light, members }, PLAIN)).not.toContain('--heavy')
 })
