@@ -31,7 +31,7 @@ export function findingOf(problem: Problem, cause: Problem | undefined, isRecurr
   const alternatives = alternativesOf(problem)
   const isStillRecurring = isRecurring && severity !== 'info' && recovery === undefined
   const periodMs = isStillRecurring ? rhythmOf(events)?.periodMs : undefined
-  const rhythm = periodMs ? `; it returns about every ${secondsText(periodMs)}, last at ${hoursAndMinutes(until!)}` : ''
+  const rhythm = periodMs ? `; ${rhythmText(problem, periodMs)}, last at ${hoursAndMinutes(until!)}` : ''
   const outcome = recovery === undefined ? rhythm : `; recovered: ${recovery.text}`
   const variant = problem.variant ?? shown.advice?.variant
   return {
@@ -54,6 +54,13 @@ export function findingOf(problem: Problem, cause: Problem | undefined, isRecurr
     remedy: remedyOf(problem),
     inquiry: shown.member.isClient ? clientInquiry(problem) : serverInquiry(problem),
   }
+}
+
+/** The period is that of the bursts, so it would contradict a count of far more records. */
+function rhythmText({ events }: Problem, periodMs: number): string {
+  const periods = (lastTime(events) - events[0]!.time) / periodMs + 1
+  const hasBursts = occurrences(events) >= 2 * periods
+  return `it returns ${hasBursts ? 'in bursts ' : ''}about every ${secondsText(periodMs)}`
 }
 
 const hoursAndMinutes = (isoTime: string): string => isoTime.slice('YYYY-MM-DDT'.length, 'YYYY-MM-DDTHH:MM'.length)

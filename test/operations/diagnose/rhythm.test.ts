@@ -40,7 +40,7 @@ function diagnose({ message, starts, size, spacing, rejoins }: Bursts, end: numb
 const isPresent = ({ cause, findings }: DiagnoseResult): boolean => cause !== null && !findings[0]!.past
 
 test.each([
-  [7 * MINUTE, 3, 'every 7 min, last at 00:14'],
+  [7 * MINUTE, 3, 'in bursts about every 7 min, last at 00:14'],
   [24 * HOUR, 4, 'every 24 h, last at 00:00'],
 ])('bursts that are %d s apart are one fault, until two are missed', async (period, count, text) => {
   for (const message of [STALL, UNKNOWN]) {
