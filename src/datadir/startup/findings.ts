@@ -39,7 +39,8 @@ export const DATA_FINDINGS = {
     cause: 'Unrelated files, logs that are never purged, or a disk quota.',
     evidence:
       'The free space and the size of the tree, or "No space left on device" in the log. "zkops data doctor" exempts the warning from its exit code if a start has space, but less than 1 MiB is free.',
-    remedy: 'Free space outside version-2. Delete data files only with zkops data purge; never delete individual logs.',
+    remedy:
+      'Enlarge the volume, or free space outside version-2. Delete data files only with zkops data purge; never delete individual logs.',
     source: 'ZooKeeperServer.takeSnapshot terminates the process (exit code 10)',
   },
   'data.elsewhere': {

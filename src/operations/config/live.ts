@@ -85,7 +85,9 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
   )
   if (server.requiredSetting === null) return differences
   const message = `${server.name} does not report its settings`
-  return [{ ...NOT_SEEN, ...location, message, evidence: { setting: server.requiredSetting } }, ...differences]
+  const setting = server.requiredSetting
+  const remedy = `${settingAdvice(setting)}.`
+  return [{ ...NOT_SEEN, ...location, message, evidence: { setting }, remedy }, ...differences]
 }
 
 /** A configuration without a myid can be matched only if there is exactly one server. */

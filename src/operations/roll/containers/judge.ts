@@ -92,11 +92,14 @@ export async function judgeContainers(ids: readonly number[], roll: Unplanned): 
   // A member that is down has to be started, with whichever definition.
   const onlyStarts = !isUpgrade && unapplied.every(({ member }) => !member.ready)
   const isUncertain = unapplied.every((one) => one.isUncertain)
-  if (onlyStarts || isUncertain || accept.includes(SAME_CONTAINER)) {
+  const isAccepted = accept.includes(SAME_CONTAINER)
+  if (onlyStarts || isUncertain || isAccepted) {
     const member = roll.members.find(({ id }) => id === unapplied[0]!.member.id)!
     const remedy = onlyStarts ? await composeRemedy(restartExecutor(member, roll), undefined, roll.signal) : undefined
     const details = remedy === undefined ? {} : { remedy: `${remedy}.` }
-    return { refused: null, findings: [rollFinding('roll.same-container', 'warning', problem, details)] }
+    // An upgrade verifies the release of each member, so it cannot succeed in vain.
+    const severity = isUpgrade && isAccepted ? 'info' : 'warning'
+    return { refused: null, findings: [rollFinding('roll.same-container', severity, problem, details)] }
   }
 
   const edit = unapplied.find((one) => one.edit !== undefined)?.edit
