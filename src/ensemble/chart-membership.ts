@@ -44,7 +44,7 @@ export function chartRefusal(facts: string): Refusal | null {
     'the chart, operator or manifest of this StatefulSet writes zoo.cfg and owns the membership',
     'Take a backup first',
     `Change ${setting} by one at a time, because a larger step can give two leaders, and do not use "kubectl scale"`,
-    'Wait until all pods have restarted (see "zkops help kubernetes")',
+    'A rolling update can lose the quorum, so restart the pods as "zkops help kubernetes" describes',
     'Before and after each step, check that all members are in sync with "zkops health check"',
   ]
   return refusal('regenerated', sentences.join('. '))

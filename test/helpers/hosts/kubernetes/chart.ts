@@ -5,6 +5,7 @@ export interface ChartValues {
   readonly namespace?: string
   readonly replicaCount?: number
   readonly tag?: string
+  readonly updateStrategy?: 'RollingUpdate' | 'OnDelete'
   /** Variables of the image, such as ZOO_SNAPCOUNT. */
   readonly env?: Readonly<Record<string, string>>
   /** Changes the specification of the StatefulSet. */
@@ -13,6 +14,10 @@ export interface ChartValues {
 
 export const CLAIM = '/bitnami/zookeeper'
 const LABELS = { 'app.kubernetes.io/name': 'zookeeper', 'app.kubernetes.io/instance': 'zk' }
+const OTHER_NODE = {
+  weight: 1,
+  podAffinityTerm: { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: LABELS } },
+}
 const PORTS = Object.entries({ client: 2181, follower: 2888, election: 3888 })
 const SETUP = '#!/bin/bash\nexport ZOO_SERVER_ID=$(($(hostname -s | grep -o "[0-9]*$") + 1))\nexec /run.sh\n'
 
@@ -23,7 +28,7 @@ const probe = () => ({
   failureThreshold: 6,
 })
 
-function statefulSetSpec({ namespace = 'default', replicaCount = 3, tag = '3.9', env }: ChartValues) {
+function statefulSetSpec({ namespace = 'default', replicaCount = 3, tag = '3.9', updateStrategy, env }: ChartValues) {
   const servers = Array.from(
     { length: replicaCount },
     (_, i) => `zk-${i}.zk-headless.${namespace}.svc.cluster.local:2888:3888::${i + 1}`,
@@ -47,10 +52,12 @@ function statefulSetSpec({ namespace = 'default', replicaCount = 3, tag = '3.9',
     replicas: replicaCount,
     serviceName: 'zk-headless',
     podManagementPolicy: 'Parallel',
+    updateStrategy: updateStrategy && { type: updateStrategy },
     selector: { matchLabels: LABELS },
     template: {
       metadata: { labels: LABELS },
       spec: {
+        affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [OTHER_NODE] } },
         securityContext: { fsGroup: 1001 },
         containers: [container],
         volumes: [{ name: 'scripts', configMap: { name: 'zk-scripts', defaultMode: 0o755 } }],

@@ -1,4 +1,5 @@
 /* The two ways in which a site installs and changes its StatefulSet, each as the guide describes it. */
+import { expect } from 'vitest'
 import { parse } from 'yaml'
 import { RecordedPage } from '../../documents/recorded-page.ts'
 import { until } from '../until.ts'
@@ -40,6 +41,36 @@ function generatedSite(cluster: Cluster): Deploy {
   }
 }
 
+/** Follows the guide. Only the step from four members to three may leave a restart without a leader. */
+async function resizeChart(cluster: Cluster, values: ChartValues): Promise<void> {
+  const size = values.replicaCount!
+  const [status, deletePod, init] = commandsUnder('Installed by a chart')
+  const oldSize = Number(await cluster.kubectl("get sts/zk -o 'jsonpath={.spec.replicas}'"))
+  const leaderOnceJoined = () =>
+    until(
+      'every pod leads or follows',
+      async () => {
+        const { stdout } = await cluster.shell(status!.replace('zk-3', `zk-${size - 1}`))
+        const joined = stdout.match(/^\d+ .* (leading|following) /gm) ?? []
+        return joined.length === size && /^\d+ +(zk-\d+).* leading /m.exec(stdout)?.[1]
+      },
+      { timeoutMs: 600_000, longestPauseMs: 3000 },
+    )
+
+  await applyChart(cluster, { ...values, updateStrategy: 'OnDelete' })
+  await cluster.shows(`pod zk-${size}`, /NotFound/)
+  const leader = await leaderOnceJoined()
+  const oldPods = Array.from({ length: Math.min(size, oldSize) }, (_, ordinal) => `zk-${ordinal}`)
+  for (const pod of oldPods.filter((name) => name !== leader)) {
+    await cluster.type(deletePod!.replace('POD', pod))
+    const nextLeader = await leaderOnceJoined()
+    if (size > 3) expect(nextLeader).toBe(leader)
+  }
+  if (oldPods.includes(leader)) await cluster.type(deletePod!.replace('POD', leader))
+  await leaderOnceJoined()
+  await cluster.type(init!)
+}
+
 function chartSite(cluster: Cluster): Deploy {
   let all: Wanted = {}
   const { sidecars, extraVolumes } = parse(yamlUnder('Schedule backups'))
@@ -52,15 +83,16 @@ function chartSite(cluster: Cluster): Deploy {
     all = { ...all, ...wanted }
     if (wanted.hasBackups) await createBackupClaim(cluster)
     await blunder?.()
-    await applyChart(cluster, {
+    const values: ChartValues = {
       replicaCount: all.size,
       tag: all.release,
+      updateStrategy: 'RollingUpdate',
       env: { ZOO_MAX_CLIENT_CNXNS: String(all.maxClientCnxns ?? 60), ZOO_PRE_ALLOC_SIZE: '1024' },
       edit: all.hasBackups ? addArchiver : undefined,
-    })
-    await cluster.serving()
-    const [init] = commandsUnder('Connect')
-    if (isFirst || wanted.size !== undefined) await cluster.type(`rm -f zkops.yaml && ${init}`)
+    }
+    if (!isFirst && wanted.size !== undefined) await resizeChart(cluster, values)
+    await installChart(cluster, values)
+    if (isFirst) await cluster.type(commandsUnder('Connect')[0]!)
     if (wanted.hasBackups) for (const command of commandsUnder('Schedule backups')) await cluster.type(command)
   }
 }
