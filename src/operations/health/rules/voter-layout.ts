@@ -29,7 +29,12 @@ export const evenVoters: Rule = rule({
   },
 })
 
-const seesAllVoters = (view: HealthView): boolean => !view.moreVoters && votersAmong(view).length >= view.quorum.voters
+/** An inventory may still list a member that has left. */
+const currentVoters = (view: HealthView): readonly ObservedMember[] =>
+  votersAmong(view).filter((member) => view.membership?.servers.has(BigInt(idOf(member) ?? -1)) ?? true)
+
+const seesAllVoters = (view: HealthView): boolean =>
+  !view.moreVoters && currentVoters(view).length >= view.quorum.voters
 
 const knownNodes = allOf(
   podNeed(({ pod }) => pod !== undefined),
@@ -83,7 +88,7 @@ function* zoneIssues(view: HealthView): Iterable<Issue> {
 /** Judges only the placement, so that a restart raises no alert. Other rules report a pod that is down or pending. */
 function* nodeIssues(view: HealthView): Iterable<Issue> {
   if (!seesAllVoters(view)) return
-  const voters = votersAmong(view)
+  const voters = currentVoters(view)
   for (const [node, onNode] of groupDefinedBy(voters, (voter) => reportOf(voter, view)?.pod?.spec?.nodeName)) {
     const survivors = voters.filter((voter) => !onNode.includes(voter))
     if (onNode.length < 2 || formQuorum(survivors, view)) continue

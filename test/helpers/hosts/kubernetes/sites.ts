@@ -68,7 +68,7 @@ async function resizeChart(cluster: Cluster, values: ChartValues): Promise<void>
   }
   if (oldPods.includes(leader)) await cluster.type(deletePod!.replace('POD', leader))
   await leaderOnceJoined()
-  await cluster.type(init!)
+  await cluster.type(size > oldSize ? init! : `sed -i '/{id: ${oldSize},/d' zkops.yaml`)
 }
 
 function chartSite(cluster: Cluster): Deploy {
