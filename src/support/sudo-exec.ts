@@ -10,7 +10,7 @@ const AS_OTHER_USER = /(sudo|doas)( +-\w+)* +(-\w*u|--user)/
 
 export const runsAsRoot = (exec: string): boolean => USES_SUDO.test(exec) && !AS_OTHER_USER.test(exec)
 
-/** Such a command runs as the container's user, whoever starts it. */
+/** Such a command runs as the container's user, also under sudo. */
 export const entersPod = (exec: string): boolean => KUBECTL.test(exec)
 
 /** The same command if it has sudo already. Undefined if it is unknown where sudo belongs. */
