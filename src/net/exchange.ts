@@ -10,7 +10,14 @@ import { type HostPort, hostPort, unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { ConnectError } from './connect-failure.ts'
 import { lookupOnce } from './lookup.ts'
-import { openTransport, RelayError, type Transport, type TransportOptions, type TransportUse } from './transport.ts'
+import {
+  openTransport,
+  RelayError,
+  RelayTimeoutError,
+  type Transport,
+  type TransportOptions,
+  type TransportUse,
+} from './transport.ts'
 
 const MAX_RESPONSE_BYTES = 16 << 20
 
@@ -106,12 +113,13 @@ export async function converse(
       )
       // Only a relayed transport has `routeFault`. On a direct connection, the timeout needs no further diagnosis.
       if (transport.routeFault === undefined) return fail(timeoutError)
-      if (transport.connecting) return fail(new RelayError(where, `no response within ${options.timeoutMs} ms`))
+      if (transport.connecting) return fail(new RelayTimeoutError(where, `no response within ${options.timeoutMs} ms`))
       // Only after the close does a relay report whether the server or the route was silent. `hasFailed` keeps the
       // close handler from resolving the promise in the meantime.
       hasFailed = true
       socket.destroy()
-      reject((await transport.routeFault()) ?? timeoutError)
+      const fault = await transport.routeFault()
+      reject(fault === null ? timeoutError : new RelayTimeoutError(fault.where, fault.why))
     }, options.timeoutMs)
     const abort = () => fail(interrupted())
     onAbort(options.signal, abort)

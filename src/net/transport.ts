@@ -6,7 +6,7 @@
  */
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { type ErrorCode, ZkopsError } from '../support/errors.ts'
+import { type ErrorCode, isCode, ZkopsError } from '../support/errors.ts'
 import { type HostPort, unbracketed } from '../support/host-port.ts'
 import { lookupOnce } from './lookup.ts'
 import type { PlatformState } from './platform/model.ts'
@@ -87,6 +87,12 @@ export class RelayError extends ZkopsError {
     return platform === undefined ? this : new RelayError(this.where, platform.reason, this.code, platform.remedy)
   }
 }
+
+/** The relay did not start, or did not deliver a response, within its time limit. */
+export class RelayTimeoutError extends RelayError {}
+
+export const isTimeout = (error: unknown): boolean =>
+  error instanceof RelayTimeoutError || isCode(error, 'server.timeout')
 
 /** Starts connecting. A relay starts first, so its startup counts against no timeout. Throws as `Route.ready` does. */
 export async function openTransport(

@@ -190,8 +190,12 @@ export function queryAdmin(
   options: Omit<AdminOptions, 'auth'> & AdminSettings,
 ): Promise<AdminReply> {
   const { timeoutMs, maxBytes, signal, routes, admin } = options
-  const requestOptions = { maxBytes, signal, routes, onChallenge: admin?.auth }
-  const deadline = performance.now() + timeoutMs
+  let deadline = performance.now() + timeoutMs
+  // The start of a relay must not take the time of the second attempt.
+  const onServerTime = (ms: number): void => {
+    deadline = performance.now() + timeoutMs - ms
+  }
+  const requestOptions = { maxBytes, signal, routes, onServerTime, onChallenge: admin?.auth }
   return overHttpOrHttps(options, (tls) =>
     adminCommand({ host, port, tls }, command, { ...requestOptions, timeoutMs: remainingTimeoutMs({ deadline }) }),
   )

@@ -124,10 +124,12 @@ export interface MemberResponse {
   readonly refusesClients?: boolean
   /** The AdminServer supplied this response, and the client port replied too. */
   readonly clientPortAnswered?: boolean
-  /** The AdminServer had neither answered nor failed when the client port supplied this response. */
+  /** The query of the AdminServer had timed out, or was still open, when the client port supplied this response. */
   readonly isAdminLate?: boolean
   /** The AdminServer refuses direct connections, and was queried through the member's `exec`. */
   readonly isAdminRelayed?: boolean
+  /** The error of the `exec` that should have reached such an AdminServer. */
+  readonly adminRelayFault?: string
   /** The id that the server itself reports. */
   readonly id: number | null
   readonly version: string | null

@@ -3,16 +3,16 @@
  * `cons`. The AdminServer is used if it responded earlier, with the four-letter command as the fallback. The order is
  * reversed if the four-letter command reports more.
  *
- * Responses can be long on a large server, so they have their own size limits. The whole query takes at most the
- * timeout, a third of which is reserved for the fallback. A four-letter command covers only the port that received it:
- * each client port lists only its own connections.
+ * Responses can be long on a large server, so they have their own size limits. Apart from the wait for a relay, the
+ * whole query takes at most the timeout, a third of which is reserved for the fallback. A four-letter command covers
+ * only the port that received it: each client port lists only its own connections.
  */
 
 import { ZkopsError } from '../../support/errors.ts'
 import { queryAdmin } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import { remainingTimeoutMs, TLS_FLAGS_ADVICE, type TlsMaterial } from '../exchange.ts'
-import { RelayError } from '../transport.ts'
+import { isTimeout, RelayError } from '../transport.ts'
 import { isKeeper, KEEPER } from './keeper.ts'
 import { type ObservedMember, type ObserveOptions, routeFailureOf } from './model.ts'
 import type { ClientEndpoint } from './source.ts'
@@ -102,36 +102,44 @@ export async function queryMember(
   if (isKeeper(member) && !query.isVerbatim) return unanswered(`this is not supported for ${KEEPER}`)
 
   const deadline = performance.now() + timeoutMs
-  const fallbackContext: QueryContext = { tls, admin, routes, signal, deadline }
-  const firstContext: QueryContext = { ...fallbackContext, deadline: deadline - timeoutMs / 3 }
+  const reserveMs = timeoutMs / 3
+  const firstContext: QueryContext = { tls, admin, routes, signal, deadline: deadline - reserveMs }
+  // The first attempt ends after its deadline if it had to wait for a relay.
+  const fallbackContext = (): QueryContext => ({
+    ...firstContext,
+    deadline: Math.max(deadline, performance.now() + reserveMs),
+  })
 
   if (query.preferFourLetter) {
     const portsResult = await queryPorts(query, member, firstContext)
     if (portsResult.answer !== null) return portsResult
-    const adminResult = await queryAdminServer(query, member, fallbackContext)
+    const adminResult = await queryAdminServer(query, member, fallbackContext())
     return isAdminFailure(adminResult) ? withAdminFailure(portsResult, adminResult) : adminResult
   }
 
   const adminResult = await queryAdminServer(query, member, firstContext)
   if (!isAdminFailure(adminResult)) return adminResult
-  return withAdminFailure(await queryPorts(query, member, fallbackContext), adminResult)
+  return withAdminFailure(await queryPorts(query, member, fallbackContext()), adminResult)
 }
 
-type AdminFailure = 'late' | 'unavailable'
-
-const isAdminFailure = (result: QueryResult | AdminFailure): result is AdminFailure => typeof result === 'string'
-
-function withAdminFailure(portsResult: QueryResult, failure: AdminFailure): QueryResult {
-  if (failure === 'unavailable') return portsResult
-  return { ...portsResult, unreported: portsResult.unreported.map(withLateAdmin) }
+interface AdminFailure extends Pick<Unreported, 'isAdminLate'> {
+  /** Continues "the AdminServer does not answer COMMAND", with which `queryPort` ends its reason. */
+  readonly suffix: string
 }
 
-/**
- * Marks data that the whitelist blocks as also missing because the AdminServer was late. Only such entries have a
- * `setting`. `queryPort` ends their reason with "the AdminServer does not answer COMMAND", so "in time" is appended.
- */
-const withLateAdmin = (unreported: Unreported): Unreported =>
-  unreported.setting === null ? unreported : { ...unreported, why: `${unreported.why} in time`, isAdminLate: true }
+const LATE: AdminFailure = { suffix: ' in time', isAdminLate: true }
+const UNAVAILABLE: AdminFailure = { suffix: '' }
+
+const failedRelay = (why: string): AdminFailure => ({ suffix: ` through its host: ${why}` })
+
+const isAdminFailure = (result: QueryResult | AdminFailure): result is AdminFailure => 'suffix' in result
+
+/** Explains why the AdminServer did not supply the data that the whitelist blocks. Only such entries have a `setting`. */
+function withAdminFailure(portsResult: QueryResult, { suffix, ...lateness }: AdminFailure): QueryResult {
+  const explained = (gap: Unreported): Unreported =>
+    gap.setting === null ? gap : { ...gap, ...lateness, why: gap.why + suffix }
+  return { ...portsResult, unreported: portsResult.unreported.map(explained) }
+}
 
 /** Reads one value of `envi`, such as `java.version`. A server also answers while it does not serve. */
 export async function environmentValue(
@@ -146,24 +154,23 @@ export async function environmentValue(
   return line?.slice(name.length + 1)
 }
 
-/**
- * Runs the command if the member's earlier response came from its AdminServer. Returns `late` if the AdminServer was
- * too slow, then or now, and `unavailable` in every other case without a result.
- */
+/** Runs the command if the member's earlier response came from its AdminServer, and otherwise repeats why it did not. */
 async function queryAdminServer(
   { command }: MemberQuery,
   { address: { admin, id }, answer }: ObservedMember,
   context: QueryContext,
 ): Promise<QueryResult | AdminFailure> {
-  if (answer?.isAdminLate) return 'late'
-  if (answer?.via !== 'admin' || admin === null) return 'unavailable'
+  if (answer?.isAdminLate) return LATE
+  if (answer?.adminRelayFault !== undefined) return failedRelay(answer.adminRelayFault)
+  if (answer?.via !== 'admin' || admin === null) return UNAVAILABLE
   const routes = (answer.isAdminRelayed && context.routes?.withRelayTo(admin, id)) || context.routes
   const options = { ...context, routes, timeoutMs: remainingTimeoutMs(context), maxBytes: MAX_JSON_BYTES }
   try {
     const { error, body } = await queryAdmin(admin, command, options)
-    return error === null ? { answer: { via: 'admin', body }, unreported: [] } : 'unavailable'
+    return error === null ? { answer: { via: 'admin', body }, unreported: [] } : UNAVAILABLE
   } catch (error) {
-    return error instanceof ZkopsError && error.code === 'server.timeout' ? 'late' : 'unavailable'
+    if (isTimeout(error)) return LATE
+    return error instanceof RelayError ? failedRelay(error.why) : UNAVAILABLE
   }
 }
 

@@ -4,7 +4,7 @@ import { fromAdmin } from './from-admin.ts'
 import { isKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
 import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions } from './model.ts'
-import { orUndefined } from './source.ts'
+import { withRelayedAdminFailure } from './source-outcome.ts'
 
 /** Like `observeMember`, but tries the member's `exec` if its AdminServer refuses the connection. Too slow for polling. */
 export async function observeWithRelayedAdmin(
@@ -14,24 +14,34 @@ export async function observeWithRelayedAdmin(
   return withRelayedAdmin(await observeMember(address, options), options)
 }
 
-/** Adds the data of the AdminServer, or returns the member unchanged. */
+/** Adds the data of the AdminServer, or the reason why it is missing. */
 export async function withRelayedAdmin(member: ObservedMember, options: ObserveOptions): Promise<ObservedMember> {
   const { address } = member
   const routes = address.admin && mayHaveLocalAdmin(member) && options.routes?.withRelayTo(address.admin, address.id)
   if (!routes) return member
 
-  // A host that hangs must not delay the result for longer than a server that hangs.
-  const done = new AbortController()
-  const timer = setTimeout(() => done.abort(), options.timeoutMs)
-  const signal = options.signal === undefined ? done.signal : AbortSignal.any([options.signal, done.signal])
-  const deadline = performance.now() + options.timeoutMs
-  const relayedAnswer = await orUndefined(fromAdmin({ ...options, address, routes, signal, deadline }))
-  clearTimeout(timer)
-  done.abort()
+  try {
+    const answer = combine(member.answer!, await queryThroughRelay(address, { ...options, routes }))
+    if (answer === undefined) return member
+    return { ...member, answer, failures: member.failures.filter(({ source }) => source !== 'admin') }
+  } catch (error) {
+    return { ...member, answer: withRelayedAdminFailure(member.answer!, error) }
+  }
+}
 
-  const answer = relayedAnswer && combine(member.answer!, relayedAnswer)
-  if (answer === undefined) return member
-  return { ...member, answer, failures: member.failures.filter(({ source }) => source !== 'admin') }
+/** A relay has its own limit for its start, and carries one request at a time. So each request gets the whole timeout. */
+async function queryThroughRelay(address: MemberAddress, options: ObserveOptions): Promise<MemberResponse> {
+  const done = new AbortController()
+  const context = {
+    ...options,
+    address,
+    signal: options.signal === undefined ? done.signal : AbortSignal.any([options.signal, done.signal]),
+    deadline: performance.now() + options.timeoutMs,
+    onServerTime(): void {
+      context.deadline = performance.now() + options.timeoutMs
+    },
+  }
+  return fromAdmin(context).finally(() => done.abort())
 }
 
 function mayHaveLocalAdmin(member: ObservedMember): boolean {

@@ -4,6 +4,7 @@
  */
 
 import { SLOW_ADMIN_ADVICE } from '../../support/setup-gaps.ts'
+import { isTimeout, RelayError } from '../transport.ts'
 import type { MemberAddress, MemberResponse, ObservedMember, Source, SourceFailure } from './model.ts'
 import { ownData } from './model.ts'
 
@@ -27,16 +28,24 @@ export function memberFromSources(
   const isAdminLate = answer.via !== 'admin' && address.admin !== null && failureBySource.admin === undefined
   return {
     address,
-    answer: isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, failureBySource.admin),
+    answer: isAdminLate
+      ? withLateAdmin(answer, 'within a third of the timeout')
+      : withAdminProblem(answer, failureBySource.admin),
     failures,
   }
 }
 
+/** A port that is closed on the host too adds nothing: the AdminServer is off. */
+export function withRelayedAdminFailure(answer: MemberResponse, error: unknown): MemberResponse {
+  if (isTimeout(error)) return withLateAdmin(answer, 'in time through its host')
+  return error instanceof RelayError ? { ...answer, adminRelayFault: error.why } : answer
+}
+
 /** Attributes data that the whitelist blocks to the AdminServer, which had not responded in time to supply it. */
-function withLateAdmin(answer: MemberResponse): MemberResponse {
+function withLateAdmin(answer: MemberResponse, when: string): MemberResponse {
   const missingData = answer.missingData.map((missing) => {
     if (!missing.setting.startsWith('4lw.')) return missing
-    const why = `the AdminServer did not answer within a third of the timeout, and ${missing.why}`
+    const why = `the AdminServer did not answer ${when}, and ${missing.why}`
     return { ...missing, why, remedy: SLOW_ADMIN_ADVICE }
   })
   return { ...answer, missingData, isAdminLate: true }

@@ -5,7 +5,7 @@ import { onAbort } from '../../support/on-abort.ts'
 import type { Executor } from '../remote/command.ts'
 import { SESSION_WAIT } from '../remote/shared-ssh.ts'
 import { setTimeLimit } from '../remote/time-limit.ts'
-import { RelayError, type Transport, type TransportUse } from '../transport.ts'
+import { RelayError, RelayTimeoutError, type Transport, type TransportUse } from '../transport.ts'
 import { Relay } from './relay.ts'
 
 /** sshd allows ten sessions on a shared connection, and scripts need some of them. */
@@ -74,15 +74,16 @@ export class RelayPool {
         leave()
         reject(error)
       }
+      const where = hostPort({ host: this.#host, port })
       const waiter: Waiter = {
         take(relay) {
           leave()
           resolve(use(relay))
         },
-        fail: (why) => fail(new RelayError(hostPort({ host: this.#host, port }), why)),
+        fail: (why) => fail(new RelayError(where, why)),
       }
       const abort = (): void => fail(interrupted())
-      const timer = setTimeLimit(() => waiter.fail(this.#lateText()), this.#startMs)
+      const timer = setTimeLimit(() => fail(new RelayTimeoutError(where, this.#lateText())), this.#startMs)
       this.#waiters.push(waiter)
       onAbort(signal, abort)
       this.#dispatch()
