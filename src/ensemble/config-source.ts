@@ -81,11 +81,16 @@ export const followsEnvironment = (facts: string): boolean => factOf(facts, 'ima
 const MANAGED_HEADER =
   /^\s*#.*?\b(?:(ansible|puppet|chef|salt)[ -]managed|(?:managed|generated|maintained) (?:by|with|via) (ansible|puppet|chef|salt(?:stack)?|cfengine))\b/im
 
-/** Continues a sentence whose subject is the file. Undefined unless a comment in it names its manager. */
-export function whyManaged(text: string): string | undefined {
+/** The tool, such as Ansible, that a comment in the file names as its manager. zkops does not edit such a file. */
+export function managerOf(text: string = ''): string | undefined {
   const [, before, name = before] = MANAGED_HEADER.exec(text) ?? []
-  if (name === undefined) return undefined
-  const tool = capitalized(name)
+  return name && capitalized(name)
+}
+
+/** Continues a sentence whose subject is the file. Undefined unless it has a manager. */
+export function whyManaged(text: string): string | undefined {
+  const tool = managerOf(text)
+  if (tool === undefined) return undefined
   return `is managed by ${tool}, according to a comment in it, so the next run of ${tool} would revert the change. Make the change there`
 }
 

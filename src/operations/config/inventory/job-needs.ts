@@ -5,12 +5,13 @@
 
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { settingOf } from '../../../config/member.ts'
+import { managerOf } from '../../../ensemble/config-source.ts'
 import { restartActions } from '../../../ensemble/member-actions.ts'
 import { nameList } from '../../../ensemble/network/model.ts'
 import { type Supervisor, serviceOf } from '../../../hosts/supervisor/model.ts'
 import { whyUnknown } from '../../../hosts/survey/locate.ts'
 import type { Survey } from '../../../hosts/survey/model.ts'
-import { nextStartOf } from '../../../hosts/survey/next-start.ts'
+import { bytesOf, nextStartOf } from '../../../hosts/survey/next-start.ts'
 import { containerOf } from '../../../net/platform/container.ts'
 import { groupDefinedBy } from '../../../support/group.ts'
 
@@ -119,6 +120,10 @@ function needsReconfig({ host, server }: TriedMember, { hasLogin, remedies }: Jo
   const setting = (key: string): string | undefined => settingOf(next.config, key)?.value.toLowerCase()
   if (setting('reconfigEnabled') !== 'true' && remedies.isChart) {
     return 'the chart or operator owns the membership. See: zkops help kubernetes'
+  }
+  const manager = managerOf(bytesOf(host.files.config)?.toString())
+  if (setting('reconfigEnabled') !== 'true' && manager !== undefined) {
+    return `${manager} manages zoo.cfg, so deploy new server lists with it. See: zkops help preflight`
   }
   if (setting('reconfigEnabled') !== 'true') return `reconfigEnabled is off. Run: ${remedies.enable}`
   if (hasLogin || setting('skipACL') === 'yes') return undefined

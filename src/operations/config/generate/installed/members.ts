@@ -3,10 +3,10 @@
 import { basename, dirname } from 'node:path'
 import type { InventoryServer } from '../../../../config/inventory/inventory.ts'
 import type { GeneratedValue } from '../../../../config/profiles/generated-value.ts'
-import { factsScript, metricsSwitchOf } from '../../../../ensemble/config-source.ts'
+import { factsScript, managerOf, metricsSwitchOf } from '../../../../ensemble/config-source.ts'
 import { isLocalHost, memberHost } from '../../../../hosts/member-host.ts'
 import { whyUnknown } from '../../../../hosts/survey/locate.ts'
-import { isUnknownStart, nextStartOf } from '../../../../hosts/survey/next-start.ts'
+import { bytesOf, isUnknownStart, nextStartOf } from '../../../../hosts/survey/next-start.ts'
 import { surveyHost } from '../../../../hosts/survey/survey.ts'
 import { containerOf } from '../../../../net/platform/container.ts'
 import { NEEDS_HOSTS } from '../../../../support/advice.ts'
@@ -22,6 +22,8 @@ export interface MemberHostFacts extends Pick<GeneratedMember, 'paths' | 'confNa
   readonly isRoot: boolean
   /** Whether the directory of the repository exists on the host. */
   readonly hasRepository: boolean
+  /** The tool that manages its zoo.cfg. */
+  readonly manager: string | undefined
 }
 
 /** A member that gets no job of its own, for the reason in `error`. */
@@ -95,6 +97,7 @@ async function readHost(
     user,
     isRoot: survey.callerUid === 0,
     hasRepository: exitCode === 0,
+    manager: managerOf(bytesOf(survey.files.config)?.toString()),
     confName: basename(config),
     paths: { confDir: dirname(config), dataDir, logDir: logDir === dataDir ? null : logDir },
     values,
