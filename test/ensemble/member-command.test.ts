@@ -39,6 +39,6 @@ test.each(['/logs/zk.log', 'docker logs', 'kubectl logs'])(
     )!
     const hold = source === 'kubectl logs' ? ' --hold' : ''
     expect([next, nextHost]).toEqual([`zkops data repair --ensemble prod --member 2${hold}`, undefined])
-    expect(remedy).toContain('"zkops epoch repair --ensemble prod --member 2"')
+    expect(remedy).toContain('"zkops data repair --ensemble prod --member 2')
   },
 )

@@ -75,14 +75,14 @@ export const DATA_FINDINGS = {
     cause:
       'A crash between writing the snapshot and writing the epoch file, or a log from another ensemble. From 3.5.10, 3.6.3 and 3.7.1 on, a server uses currentEpoch.tmp instead if that exists.',
     evidence: 'The epoch of the last zxid and the value in the file.',
-    remedy: 'If the data is correct, run "zkops epoch repair" to write the epoch of the last zxid.',
+    remedy: 'If the data is correct, run "zkops data repair" to write the epoch of the last zxid.',
     source: 'QuorumPeer.loadDataBase, "The current epoch, … is older than the last zxid"',
   },
   'data.epoch-unreadable': {
     summary: 'An epoch file does not contain a valid number.',
     cause: 'A full disk or a crash during the write, or a manual edit. A trailing space is enough.',
     evidence: 'The first line of the file.',
-    remedy: 'Run "zkops epoch repair" to write the value derived from the data.',
+    remedy: 'Run "zkops data repair" to write the value derived from the data.',
     source: 'QuorumPeer.readLongFromFile, "Found … in"',
   },
   'data.hole': {

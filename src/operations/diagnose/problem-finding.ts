@@ -8,7 +8,7 @@ import type { FindingCatalogue } from '../../support/finding.ts'
 import { rhythmOf } from './detectors/rhythm.ts'
 import type { Draft } from './draft.ts'
 import { clientInquiry, serverInquiry } from './next.ts'
-import { lastTime, occurrences, type Problem, secondsText } from './problem.ts'
+import { lastTime, occurrences, type Problem, type Recovery, secondsText } from './problem.ts'
 import { isoOrNull } from './result.ts'
 
 const CATALOGUE: FindingCatalogue = {
@@ -32,7 +32,7 @@ export function findingOf(problem: Problem, cause: Problem | undefined, isRecurr
   const isStillRecurring = isRecurring && severity !== 'info' && recovery === undefined
   const periodMs = isStillRecurring ? rhythmOf(events)?.periodMs : undefined
   const rhythm = periodMs ? `; ${rhythmText(problem, periodMs)}, last at ${hoursAndMinutes(until!)}` : ''
-  const outcome = recovery === undefined ? rhythm : `; recovered: ${recovery.text}`
+  const outcome = recovery === undefined ? rhythm : recoveryText(recovery)
   const variant = problem.variant ?? shown.advice?.variant
   return {
     code,
@@ -62,6 +62,8 @@ function rhythmText({ events }: Problem, periodMs: number): string {
   const hasBursts = occurrences(events) >= 2 * periods
   return `it returns ${hasBursts ? 'in bursts ' : ''}about every ${secondsText(periodMs)}`
 }
+
+const recoveryText = ({ text, mayBeDown }: Recovery): string => (mayBeDown ? `; ${text}` : `; recovered: ${text}`)
 
 const hoursAndMinutes = (isoTime: string): string => isoTime.slice('YYYY-MM-DDT'.length, 'YYYY-MM-DDTHH:MM'.length)
 

@@ -13,6 +13,8 @@ const DATA_FAULT = /^(data|log)\.|start-failed/
 export interface Recovery {
   readonly text: string
   readonly time: number
+  /** Nothing shows that the member has served since. It may be failing for another reason. */
+  readonly mayBeDown?: true
 }
 
 /** The events that are reported as one finding. */

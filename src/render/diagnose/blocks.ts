@@ -55,7 +55,7 @@ export function findingBlocks(
   return [
     causeLines(result, cause, style),
     section(hasCause ? 'Other findings' : 'Findings', currentFindings),
-    section('Earlier incidents, which have recovered', otherFindings.filter(isHistory)),
+    section('Earlier incidents', otherFindings.filter(isHistory)),
   ]
 }
 

@@ -52,7 +52,7 @@ function sectionsOf(result: DiagnoseResult): Page['sections'] {
     logRange ? section(chartTitle, laneChart(result, incident ?? logRange), notes) : null,
     section('Findings', findingList(findings.filter((finding) => !isHistory(finding)))),
     section('Recovery', recoveryList(result)),
-    section('Earlier incidents, which have recovered', findingList(findings.filter(isHistory))),
+    section('Earlier incidents', findingList(findings.filter(isHistory))),
     section('Servers', serverTable(result)),
     ...timelineSections(result, incident),
     logRange && incident ? section('Members over the whole time', laneChart(result, logRange)) : null,

@@ -50,7 +50,7 @@ test('time-outs hours apart are two findings, and a later full disk is the cause
     ['diagnose.sync-timeout', 1, true, undefined],
     ['diagnose.sync-timeout', 1, true, undefined],
   ])
-  expect(text(result)).toMatch(/^Likely cause\n.*Earlier incidents, which have recovered\nwarning diagnose\.sync/s)
+  expect(text(result)).toMatch(/^Likely cause\n.*Earlier incidents\nwarning diagnose\.sync/s)
 })
 
 test('the oldest of many incidents share a finding', async () => {

@@ -21,6 +21,13 @@ test.each([
   expect(faults).toMatchObject(expected)
 })
 
+test('a kill is not called recovered while the next start has not served', async () => {
+  const log = journal('killed')
+  const nextStart = log.indexOf('\n', log.indexOf('Reading configuration', log.indexOf('code=killed')))
+  const { findings } = await diagnoseFiles({ 'journal.log': log.slice(0, nextStart + 1) })
+  expect(findings.find(({ variant }) => variant === 'killed')!.message).toMatch(/SIGKILL; started again/)
+})
+
 test('a failed dependency is named without a line of the server', async () => {
   const lines = journal('missing-log-disk').match(/^.*Dependency failed.*\n/gm)!
   expect((await diagnoseFiles({ 'journal.log': lines.join('') })).findings[0]).toMatchObject({ variant: 'dependency' })

@@ -77,7 +77,9 @@ export function startAfterExit(exit: MemberEvent): Recovery | undefined {
   const laterRun = statesAfter(exit).find(
     ({ kind, time }) => kind === 'start' || (isStartOrExit(kind) && time - exit.time > SAME_EXIT_MS),
   )
-  return laterRun && recoveredAt(laterRun.kind === 'start' ? 'started again' : 'a later process ran', laterRun.time)
+  if (laterRun === undefined) return undefined
+  const description = laterRun.kind === 'start' ? 'started again' : 'a later process ran'
+  return { ...recoveredAt(description, laterRun.time), mayBeDown: true }
 }
 
 /** Whether the member has also exited shortly before, and the log ends too soon to show that the next process lasts. */
