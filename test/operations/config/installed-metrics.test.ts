@@ -22,7 +22,12 @@ test.each([
   ['configured', [member(1, [PROVIDER, PORT])], '9141', /^Merge/],
   ["the server's default", [member(1, [PROVIDER])], '7000', /^Merge/],
   ['not enabled', [member(1, [])], '7000', /zkops roll config .* --set metricsProvider.httpPort=7000$/],
-  ['not enabled in a managed file', [{ ...member(1, []), manager: 'Ansible' }], '7000', /=7000 in zoo.cfg with Ansible.*--if-pending$/],
+  [
+    'not enabled in a managed file',
+    [{ ...member(1, []), manager: 'Ansible' }],
+    '7000',
+    /=7000 in zoo.cfg with Ansible.*--if-pending$/,
+  ],
   ['unknown', [unread(1)], '7000', /port of server 1 \(zk1\) is unknown: no route.* assumes 7000/],
   ['known for another member', [unread(1), member(2, [PROVIDER, PORT])], '9141', /server 1 \(zk1\) is unknown.* 9141/],
 ])('a metrics port that is %s', (_, members, port, firstStep) => {

@@ -90,6 +90,17 @@ test('an addition lists only what is missing', async () => {
   ])
 })
 
+test.each([
+  ['# by hand', 'Run: zkops reconfig enable'],
+  ['# Ansible managed', 'Ansible manages zoo.cfg, so deploy new server lists with it. See: zkops help preflight'],
+])('the advice for membership changes fits a zoo.cfg that begins with "%s" (mock survey)', async (comment, advice) => {
+  const [server] = (await setUp().find()).servers
+  const config = { status: 'read', path: '/etc/zookeeper/zoo.cfg', content: `${comment}\n` }
+  const host = { files: { config }, flags: [], launcherFlags: [], launchers: [], dataDir: { dataFiles: [] } }
+  const jobs = judgeJobs([{ server, host, supervisor: {} }], true, { enable: 'zkops reconfig enable' })
+  expect(jobs.at(-1)!.lacks).toEqual([expect.stringContaining(advice)])
+})
+
 test('no job on a host is ready without evidence from that host', async () => {
   const [server] = (await setUp().find()).servers
   const jobs = judgeJobs([{ server, portProblem: undefined, host: 'ssh failed', supervisor: {} }], true, {})

@@ -123,7 +123,8 @@ export function withLiveRecovery(problem: Problem, present: LiveState | undefine
     return { ...problem, severity: 'warning', recovery: { text: `the disk had space${when}`, time: Number.NaN } }
   }
   const endOfRun = endedRunText(problem, present, concerned)
-  if (endOfRun !== undefined) return { ...problem, severity: 'warning', recovery: { text: endOfRun, time: Number.NaN, mayBeDown: true } }
+  if (endOfRun !== undefined)
+    return { ...problem, severity: 'warning', recovery: { text: endOfRun, time: Number.NaN, mayBeDown: true } }
   if (mayBeOwnProbe(problem, present)) return { ...problem, severity: 'info' }
   if (hasCeased(problem, present, concerned)) return { ...problem, hasCeased: true }
   if (!areServing(present, concerned) || !endsWithService(problem, present, concerned)) return problem

@@ -39,11 +39,16 @@ function enableSteps(disabled: readonly Member[], members: readonly Member[]): r
   if (disabled.length === 0) return []
   // From 3.10 on, a server does not start without the port.
   const hasPort = members.some((member) => setting(member, PORT_KEY) !== undefined)
-  const settings = [`${PROVIDER_KEY}=${PROMETHEUS_PROVIDER}`, ...(hasPort ? [] : [`${PORT_KEY}=${DEFAULT_PROMETHEUS_PORT}`])]
+  const settings = [
+    `${PROVIDER_KEY}=${PROMETHEUS_PROVIDER}`,
+    ...(hasPort ? [] : [`${PORT_KEY}=${DEFAULT_PROMETHEUS_PORT}`]),
+  ]
   const need = 'The scrape configuration and its alerts need the metrics endpoint of the servers'
   const manager = disabled.map((member) => ('manager' in member ? member.manager : undefined)).find(Boolean)
   if (manager !== undefined) {
-    return [`${need}. Deploy ${settings.join(' and ')} in zoo.cfg with ${manager}, and then run: zkops roll restart --if-pending`]
+    return [
+      `${need}. Deploy ${settings.join(' and ')} in zoo.cfg with ${manager}, and then run: zkops roll restart --if-pending`,
+    ]
   }
   return [`${need}. To enable it with a rolling restart, run: zkops roll config --set ${settings.join(' --set ')}`]
 }
