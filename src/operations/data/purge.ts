@@ -153,7 +153,7 @@ async function planFromAnchor(
       return { action: 'delete', target: file, detail: `${bytes} bytes`, reversible: false }
     }),
     loses: lossOf(toDelete, deletedLogs),
-    undo: `None. Every point in time from ${hex64(consistentFrom)} on${exception} can still be restored (${basename(anchor.file)} and ${keptLogs.length} logs).`,
+    undo: `None. Every point in time from ${hex64(consistentFrom)} on${exception} can still be restored (${basename(anchor.file)} and ${plural(keptLogs.length, 'log')}).`,
   })
   const allFindings = [...findings, ...gapFindings, ...strayFindings]
   const backupRefusal = await unsavedRefusal(scope.options.backup, plan.loses, scope.options.signal)

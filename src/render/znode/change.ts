@@ -4,7 +4,7 @@ import type { ValueDiff } from '../../operations/znode/change/value-diff.ts'
 import type { ExportResult } from '../../operations/znode/export.ts'
 import { hex64 } from '../../support/bigint.ts'
 import { plural } from '../../support/plural.ts'
-import { countText, sizeText } from '../common/amounts.ts'
+import { countOf, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { headedColumns } from '../common/table.ts'
@@ -15,7 +15,7 @@ const MAX_LISTED = 20
 const SIGNS = { create: ['+', 'green'], delete: ['-', 'red'], set: ['~', 'yellow'], setacl: ['~', 'yellow'] } as const
 
 const omissionLine = (count: number, noun: string): string =>
-  count > 0 ? `  and ${countText(count)} more ${noun}\n` : ''
+  count > 0 ? `  and ${countOf(count, `more ${noun}`)}\n` : ''
 
 /** Formats the preview above the plan: the first writes of each kind, or the diff of a single value. */
 export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style: Style, kind?: string): string {
@@ -30,7 +30,7 @@ export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style
       ({ path, bytes }) =>
         `${style.color[color](sign)} ${printable(path)}  ${op === 'setacl' ? 'ACL' : sizeText(bytes)}\n`,
     )
-    return lines.join('') + omissionLine(counts[op] - listedChanges.length, 'znodes')
+    return lines.join('') + omissionLine(counts[op] - listedChanges.length, 'znode')
   })
   return parts.join('')
 }
@@ -57,7 +57,7 @@ export function conflictsText(
   const lines = listedConflicts.map(
     ({ path, reason }) => `${color.yellow('conflict')}: ${printable(path)}: ${printable(reason)}\n`,
   )
-  return lines.join('') + omissionLine(conflictCount - from - listedConflicts.length, 'conflicts')
+  return lines.join('') + omissionLine(conflictCount - from - listedConflicts.length, 'conflict')
 }
 
 export function exportText(
