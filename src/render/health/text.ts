@@ -47,7 +47,7 @@ const RESTART_PHRASES = { yes: 'can restart', no: 'cannot restart', unknown: 'no
 
 function silenceText({ silence }: HealthResult): string {
   if (silence === null) return ''
-  return `silenced until ${silence.until} by ${printable(silence.by)}: ${printable(silence.why)}\n`
+  return `planned work by ${printable(silence.by)}, whose effects are excused until ${silence.until}: ${printable(silence.why)}\n`
 }
 
 function fullChecksText(result: HealthResult, style: Style): string {
