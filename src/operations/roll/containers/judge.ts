@@ -91,22 +91,27 @@ export async function judgeContainers(ids: readonly number[], roll: Unplanned): 
   const problem = `a restart of ${names} does not apply ${what}`
   // A member that is down has to be started, with whichever definition.
   const onlyStarts = !isUpgrade && unapplied.every(({ member }) => !member.ready)
-  const isUncertain = unapplied.every((one) => one.isUncertain)
+  if (onlyStarts) return sameContainerWarning(problem, await recreationRemedy(unapplied[0]!.member.id, roll))
   const isAccepted = accept.includes(SAME_CONTAINER)
-  if (onlyStarts || isUncertain || isAccepted) {
-    const member = roll.members.find(({ id }) => id === unapplied[0]!.member.id)!
-    const remedy = onlyStarts ? await composeRemedy(restartExecutor(member, roll), undefined, roll.signal) : undefined
-    const details = remedy === undefined ? {} : { remedy: `${remedy}.` }
-    // An upgrade verifies the release of each member, so it cannot succeed in vain.
-    const severity = isUpgrade && isAccepted ? 'info' : 'warning'
-    return { refused: null, findings: [rollFinding('roll.same-container', severity, problem, details)] }
-  }
+  // An upgrade verifies the release of each member, so it cannot succeed in vain.
+  if (isAccepted && isUpgrade) return { refused: null, findings: [rollFinding('roll.same-container', 'info', problem)] }
+  if (isAccepted || unapplied.every((one) => one.isUncertain)) return sameContainerWarning(problem)
 
   const edit = unapplied.find((one) => one.edit !== undefined)?.edit
   const advice = await adviceOf(definitions, roll)
   const override = isUpgrade ? 'If the release does not come from the image' : 'To restart without that change'
   const sentences = [problem, `${override}, pass --accept ${SAME_CONTAINER}`, ...(edit ? [edit] : []), advice]
   return { refused: refusal(SAME_CONTAINER, sentences.join('. ')), findings: [] }
+}
+
+function sameContainerWarning(problem: string, remedy?: string): Judgement {
+  const details = remedy === undefined ? {} : { remedy: `${remedy}.` }
+  return { refused: null, findings: [rollFinding('roll.same-container', 'warning', problem, details)] }
+}
+
+function recreationRemedy(id: number, roll: Unplanned): Promise<string | undefined> {
+  const member = roll.members.find((candidate) => candidate.id === id)!
+  return composeRemedy(restartExecutor(member, roll), undefined, roll.signal)
 }
 
 async function adviceOf(definitions: readonly Definition[], roll: Unplanned): Promise<string> {
