@@ -42,7 +42,9 @@ const SUBJECTS: readonly (readonly [subject: string, rules: RegExp])[] = [
   ['interruptions', /^leader-|^(elections|restarted|sessions-collapse)$/],
   ['clocks', /^clock-/],
   ['releases', /^(release|versions)-/],
-  ['membership', /^(config|role|members)-differ$|-id$|^(learners-stuck|init-limit|domain-majority)$/],
+  ['membership', /^(config|role)-differs$|^members-|-id$|^(learners-stuck|init-limit|even-voters)$/],
+  ['placement', /^domain-majority$/],
+  ['hosts', /^exec-failed$/],
   ['quorum', /./],
 ]
 

@@ -140,6 +140,11 @@ test('the summary names subjects, and the members if it is not all', () => {
   ])
 })
 
+test('without access to the hosts, the summary does not call the quorum or the membership unchecked', () => {
+  const checks = ['exec-failed', 'domain-majority'].map((name) => ({ code: `health.${name}`, status: 'unknown' }))
+  expect(notCheckedSummary({ checks, findings: [] })).toEqual(['not checked: placement, hosts'])
+})
+
 test('a member that is down in a maintenance window is an answer to --only', () => {
   const members = { 1: { answer: null }, 2: { gone: true }, 3: { gone: true } } as const
   const { view } = findings({ members, expected: { singleMember: true } })
