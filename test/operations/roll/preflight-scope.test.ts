@@ -9,7 +9,12 @@ import { replaceExports } from '../../helpers/runner/replace-exports.ts'
 replaceExports(await import('../../../src/operations/preflight/preflight.ts'), {
   preflight: async ({ judged }) => ({
     answers: [...new Set(judged)].flatMap((server) => [
-      ...['disk', 'config', 'config-directory'].map((question) => ({ question, server, answer: 'no' })),
+      ...['disk', 'config', 'config-directory'].map((question) => ({
+        question,
+        server,
+        answer: 'no',
+        fault: question,
+      })),
       { question: 'start', server, answer: 'unknown', warning: 'untested', inputs: ['/lib/a.jar'] },
     ]),
   }),
