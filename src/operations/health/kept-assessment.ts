@@ -11,11 +11,14 @@ interface Member {
   readonly survey: Survey | undefined
 }
 
-/** Differs for another process, for other changes of its inputs, and for a user with other rights. */
+/**
+ * Differs for another process, for other changes of its inputs, and for a user with other rights. It also differs after
+ * each return to the quorum, which rewrites currentEpoch: a failed write makes a member leave, and can tear its log.
+ */
 function fingerprintOf({ survey }: Member): string {
-  return sha256(
-    JSON.stringify([survey?.process?.pid, survey?.inputs, survey?.callerUid, survey?.files.config?.content]),
-  )
+  const joinedAtMs = survey?.files.currentEpoch?.modifiedMs
+  const config = survey?.files.config?.content
+  return sha256(JSON.stringify([survey?.process?.pid, joinedAtMs, survey?.inputs, survey?.callerUid, config]))
 }
 
 export const isScheduled = (effort: StartOptions['effort']): boolean => effort === 'scheduled' || effort === 'monitor'

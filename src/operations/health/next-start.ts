@@ -1,6 +1,6 @@
 /*
  * The preflight of each running member whose host was surveyed. Trial starts, reading the logs, opening the stores and
- * probing the peer ports are costly, so a scheduled check repeats them daily, or when an input changes.
+ * probing the peer ports are costly, so a scheduled check repeats them daily, and after a change or a rejoin.
  */
 
 import type { Target } from '../../ensemble/inventory/target.ts'

@@ -14,6 +14,7 @@ type Site = Pick<HostEnsemble | LayoutEnsemble, 'operator'>
 
 const LOG_DISK = '/var/lib/zookeeper-log'
 const ADDRESS = '--connect ssh://zk1 --sudo'
+const SCHEDULED_CHECK = 'zkops health check --changes'
 /** Three such values cross the end of any disk block. */
 const VALUE = 'x'.repeat(3000)
 const WRITER = `n=0; : >acknowledged
@@ -57,6 +58,8 @@ async function expectNoLossAfter(recover: (ensemble: HostEnsemble, free: () => P
   const { ids, operator } = ensemble
   const writer = operator.spawn(WRITER, { user: 'admin' })
   await moreWrites(ensemble)
+  // Its state keeps the clean result of reading the logs.
+  await run(ensemble, SCHEDULED_CHECK)
   await ensemble.onHosts(ids, `cat /dev/zero >${LOG_DISK}/filler || true`)
   for (const id of ids) await until('a write fails', async () => (await ensemble.log(id)).includes('No space left'))
 
@@ -88,9 +91,10 @@ async function follow(site: Site, { recovery }: DiagnoseResult): Promise<void> {
 }
 
 describeOnHosts('after full log disks', () => {
-  test('whose space was freed first, a restart is refused, and the recovery keeps every write', () =>
+  test('whose space was freed first, cron alerts, a restart is refused, and the recovery keeps every write', () =>
     expectNoLossAfter(async (ensemble, free) => {
       await free()
+      expect.soft((await run(ensemble, SCHEDULED_CHECK)).stdout).toContain('error health.next-start')
       const restart = await run(ensemble, 'zkops roll restart --all --dry-run')
       expect.soft(restart.exitCode).toBe(5)
       expect.soft(restart.stdout + restart.stderr).toContain('--remedy data.save-tree')

@@ -21,6 +21,7 @@ test('a scheduled check reuses a proof for a day, and a check by hand never does
 test.each([
   ['a changed input', ({ inputs }) => inputs.changed.push({ path: '/a.jar' })],
   ['another process', ({ process }) => Object.assign(process, { pid: 2 })],
+  ['a return to the quorum', ({ files }) => Object.assign(files, { currentEpoch: { modifiedMs: 1 } })],
 ])('a proof ends with %s', (_, change) => {
   const changed = member()
   change(changed.survey)
