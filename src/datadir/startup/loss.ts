@@ -46,7 +46,9 @@ export async function lossesOf(start: Start, options: JudgeOptions): Promise<rea
   const reachedZxid = BigInt.asIntN(64, start.lastZxid) < 0n ? 0n : start.lastZxid
   const reachedIn = start.replayed?.reachedIn ?? (() => reachedZxid)
   const isMissing = missingRangeCheck(start, reachedIn)
-  const skippedRecords = (start.replayed?.logs ?? []).flatMap((log) => skippedRecordLosses(log, isMissing))
+  const skippedRecords = (start.replayed?.logs ?? [])
+    .flatMap((log) => skippedRecordLosses(log, isMissing))
+    .map((loss) => afterSnapshot(loss, snapshotZxidOf(start)))
   const droppedRanges = [
     ...distinctListings(listings).filter(isUnlistable).map(unlistableDirectoryLoss),
     ...skippedRecords,
@@ -109,18 +111,24 @@ function skippedRecordLosses({ log, end, tail, lastZxid }: ReadLog, isMissing: I
   return losses
 }
 
+const snapshotZxidOf = ({ picked }: Start): bigint => picked?.snapshot?.nameZxid ?? 0n
+
+/** The transactions that the snapshot has are not lost, although the server skips their records. */
+function afterSnapshot(loss: Loss, snapshotZxid: bigint): Loss {
+  return loss.firstZxid! > snapshotZxid ? loss : { ...loss, ...span(snapshotZxid + 1n, loss.lastZxid!) }
+}
+
 /** Returns the highest zxid reached in the epoch of `zxid`. The end of an epoch can be missing without a gap. */
 export type ReachedIn = (zxid: bigint) => bigint
 
 /** Whether some of the zxids were not replayed. */
 type IsMissing = (first: bigint, last: bigint) => boolean
 
-function missingRangeCheck({ replayed, picked }: Start, reachedIn: ReachedIn): IsMissing {
-  const snapshotZxid = picked?.snapshot?.nameZxid ?? 0n
+function missingRangeCheck(start: Start, reachedIn: ReachedIn): IsMissing {
   return (first, last) => {
-    if (last <= snapshotZxid) return false
+    if (last <= snapshotZxidOf(start)) return false
     if (last > reachedIn(last)) return true
-    return (replayed?.gaps ?? []).some((gap) => overlaps(gap, { first, last }))
+    return (start.replayed?.gaps ?? []).some((gap) => overlaps(gap, { first, last }))
   }
 }
 

@@ -116,6 +116,15 @@ describe('losses', () => {
     expect(result.remedies.map(({ code }) => code)).toEqual(['log.mend', 'log.truncate'])
   })
 
+  test('does not count skipped records that the snapshot has', async () => {
+    const v = victim()
+    v.snapshot().remove()
+    // The snapshot is now that of 0x27, and this log ends with 0x28.
+    const oldest = v.log(2)
+    oldest.flip(oldest.record(5).end - 1)
+    expect(losses(await doctor(v.dir))).toEqual([[1, 0x28n, 0x28n]])
+  })
+
   test('finds the logs of a peer through its zoo.cfg, given or nearby', {
     tags: ['slow'],
   }, async () => {
