@@ -108,19 +108,29 @@ describeInFull('pods of a real cluster', () => {
     expect(await type(repair, 5)).toContain('claim data-zk-1 is being deleted')
   })
 
-  test('an upgrade deletes no pod while the image is unchanged', OPTIONS, async () => {
-    await using cluster = await startSavedChart()
-    const { type } = cluster
-    const podIds = () => type("kubectl get pods -o 'jsonpath={..metadata.uid}'")
-    const before = await podIds()
-    const upgrade = 'zkops upgrade --to 3.10.0 --accept java-version'
+  test(
+    'an upgrade deletes no pod while the image is unchanged, and OnDelete leaves the pods to a roll',
+    OPTIONS,
+    async () => {
+      await using cluster = await startSavedChart('Parallel', { tags: ['3.9', '3.10.0'] })
+      const { type } = cluster
+      const podIds = () => type("kubectl get pods -o 'jsonpath={..metadata.uid}'")
+      const before = await podIds()
+      const upgrade = 'zkops upgrade --to 3.10.0 --accept java-version'
 
-    expect(await type(`${upgrade} --execute 2>&1`, 5)).toContain('Change the image in StatefulSet zk')
-    expect(await type('zkops heap 96m 2>&1', 5)).toContain('Kubernetes replaces the pods')
-    expect(await podIds()).toBe(before)
+      expect(await type(`${upgrade} --execute 2>&1`, 5)).toContain('Change the image in StatefulSet zk')
+      expect(await type('zkops heap 96m 2>&1', 5)).toContain('Kubernetes replaces the pods')
+      expect(await podIds()).toBe(before)
 
-    await type(`kubectl patch sts zk -p '{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'`)
-    await type("kubectl set image sts/zk '*=bitnami/zookeeper:3.10.0'")
-    expect(await type(`${upgrade} --dry-run`)).toContain('delete pod')
-  })
+      await type(`kubectl patch sts zk -p '{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'`)
+      await type("kubectl set image sts/zk '*=bitnami/zookeeper:3.10.0'")
+      expect(await type(`${upgrade} --execute`)).toContain('delete pod')
+      expect(await type("kubectl get pods -o 'jsonpath={..spec..image}'")).toMatch(/^(\S+:3\.10\.0 ?){3}$/)
+
+      await type('kubectl set env sts/zk ZOO_MAX_CLIENT_CNXNS=321')
+      await type('zkops roll restart --if-pending --execute')
+      const environments = await type("kubectl get pods -o 'jsonpath={..env}'")
+      expect(environments.match(/"321"/g)).toHaveLength(3)
+    },
+  )
 })

@@ -60,7 +60,8 @@ describeInFull.each(Object.keys(SITES))('%s', (layout) => {
   test('gets an upgrade with a wrong tag first, a setting, a drained node and a new volume', OPTIONS, async () => {
     await using site = await startSite(layout, 4, { release: '3.8' })
     const { type, kubectl } = site
-    for (const command of commandsUnder('Change a setting or the release')) await type(command)
+    const [checkUpgrade] = commandsUnder('Change a setting or the release')
+    await type(checkUpgrade!)
     await site.deploy({ release: '3.9' }, async () => {
       const image = await kubectl("get sts/zk -o 'jsonpath={..image}'")
       const wrong = { spec: { template: { spec: { containers: [{ name: 'zookeeper', image: `${image}.99` }] } } } }

@@ -149,7 +149,7 @@ test.each([
   [[PLAIN], {}, /--volumes-from.*--exec COMMAND$/],
   [[{ ...COMPOSED, compose: undefined }], {}, /compose up.*a\.yaml.*--exec COMMAND$/],
   [[{ ...PLAIN, restart: 'none', owner: 'zk.service' }], {}, /zk\.service.*--exec COMMAND$/],
-  [[POD], {}, /^Kubernetes replaces the pods/],
+  [[POD], {}, /^Kubernetes replaces the pods.*can lose the quorum.*OnDelete.*run: roll --exec old$/],
   [[{ ...POD, isAutomatic: false }], {}, /^Then apply the change with a roll/],
 ] as const)('advice %# says how the edit takes effect', (definitions, more, expected) => {
   const roll = { command: 'roll', flags: ' --exec old', riskFlags: '', hasDataOnVolumes: true, ...more }

@@ -39,7 +39,9 @@ export function recreateExec(containers: readonly ContainerDefinition[]): string
 export function applyAdvice(definitions: readonly Definition[], roll: AdvisedRoll): string {
   const asBefore = `${roll.command}${roll.flags}`
   if (definitions.some((definition) => isPod(definition) && definition.isAutomatic)) {
-    return `Kubernetes replaces the pods when their template changes. If it does not change, as after an edit of a ConfigMap, run: ${asBefore}`
+    const risk =
+      'Kubernetes replaces the pods when their template changes, which can lose the quorum if they probe with ruok'
+    return `${risk}. To prevent that, also set updateStrategy to OnDelete. Then, or if only a ConfigMap changes, run: ${asBefore}`
   }
   const containers = definitions.filter((definition): definition is ContainerDefinition => !isPod(definition))
   const lacksCommand = ({ restart }: ContainerDefinition): boolean => restart === 'keeps' || restart === 'none'

@@ -120,8 +120,6 @@ async function adviceOf(definitions: readonly Definition[], roll: Unplanned): Pr
     const hasNewImage = definitions.some((definition) => !isPod(definition) && definition.compose?.hasNewImage)
     return hasNewImage ? `If the image has another release, see "zkops help roll upgrade". ${advice}` : advice
   }
-  const isAutomatic = definitions.some((definition) => isPod(definition) && definition.isAutomatic)
-  if (isAutomatic) return 'Kubernetes then replaces the pods. To follow that, run: zkops ensemble status'
   return adviceToApply(`zkops roll upgrade --to ${roll.to}`, roll, definitions)
 }
 
