@@ -51,12 +51,7 @@ export function keepAll(
   message: string,
   remedy: string | undefined,
 ): PurgeChange {
-  const finding: Finding = {
-    code: 'purge.keeps-all',
-    severity: remedy ? 'warning' : 'info',
-    message,
-    file: location.directory,
-  }
+  const finding: Finding = { code: 'purge.keeps-all', severity: 'warning', message, file: location.directory }
   if (remedy === undefined) return idleChange(noOpPlan, [...findings, finding])
   return { ...idleChange(noOpPlan, [...findings, { ...finding, remedy }]), blocked: true }
 }

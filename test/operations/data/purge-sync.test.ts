@@ -19,7 +19,7 @@ test.each([
   expect(syncSnapshot(snapshots, after, before)).toBe(expected)
 })
 
-function purge(firstLogged: bigint, keep = '2') {
+function purge(firstLogged: bigint) {
   const directory = join(scratchDirectory(), 'version-2')
   mkdirSync(directory)
   for (const zxid of [0n, SYNCED]) {
@@ -29,17 +29,12 @@ function purge(firstLogged: bigint, keep = '2') {
     )
   }
   writeOldFile(join(directory, `log.${firstLogged.toString(16)}`), log(creates(3, firstLogged)))
-  return zkops(['data', 'purge', directory, '--keep', keep, '--execute'])
+  return zkops(['data', 'purge', directory, '--keep', '2', '--execute'])
 }
 
 test('the purge of a member that began empty succeeds in silence', async () => {
   const stdout = expect.stringContaining('(snapshot sync)')
   expect(await purge(SYNCED + 1n)).toMatchObject({ exitCode: 0, stdout, stderr: '' })
-})
-
-test('fewer snapshots than --keep are no warning', async () => {
-  const stdout = expect.not.stringContaining('warning')
-  expect(await purge(SYNCED + 1n, '3')).toMatchObject({ exitCode: 0, stdout, stderr: '' })
 })
 
 test('a blocked purge gives its reason on stderr', async () => {
