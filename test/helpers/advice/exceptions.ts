@@ -40,7 +40,7 @@ export function exceptionFor(command: PrintedCommand, origin: Origin, advice = '
   const { syntax, words, flags, hasPlace } = command
   const isPlaceholder = (word: string): boolean => PLACEHOLDER.test(word) && !origin.argv.includes(word)
   if (words.some(isPlaceholder)) return 'The user has to fill in a value.'
-  if (syntax.id === 'roll:upgrade' && flags.has('exec'))
+  if (syntax.id === 'roll:upgrade' && (flags.has('exec') || advice.includes('Change the image in StatefulSet')))
     return 'The user has to install the release or change the image first.'
   if (syntax.id === 'roll:restart' && advice.includes('deploy the same list on all members'))
     return 'The user has to deploy the list first, as next-start.hosts.test.ts does.'
