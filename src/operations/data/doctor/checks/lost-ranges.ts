@@ -32,8 +32,8 @@ export function earlierLossFinding(losses: readonly Loss[], name: string): Findi
   const message = `${name} has already lost ${lostRangesText(losses)}: it started without them`
   const intact = losses.findLast(({ bytes, records }) => (bytes ?? 0) > 0 && records !== null)
   if (intact === undefined) return dataFinding('data.earlier-loss', 'error', message, { file: losses[0]!.file })
-  const { file, offset, firstZxid } = intact
+  const { file, offset } = intact
   const details = { file, remedy: salvageRemedy(file) }
-  const intactText = `intact records follow the damage from offset ${offset} (${hex64(firstZxid!)})`
+  const intactText = `intact records follow the damage from offset ${offset}`
   return dataFinding('data.earlier-loss', 'error', `${message}; ${intactText}`, details)
 }
