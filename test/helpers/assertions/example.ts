@@ -27,7 +27,7 @@ const OUTPUTS: readonly (readonly [line: RegExp, output: RegExp])[] = [
   [/(snapshot|znode) (ls|find) \/app/, /config/],
   [/znode restore .* --at /, /^Plan: /m],
   [/znode rm .* --execute/, /^- \/app\/cache /m],
-  [/snapshot diff --at-a/, /^- \/app\/queue\/item-0000000001/],
+  [/snapshot diff --at-a/, /^- \/app\/queue\/item-0000000001/m],
 ]
 const { ZKOPS_TEST_TRANSCRIPT: TRANSCRIPT } = process.env
 
