@@ -84,6 +84,7 @@ test.each([
     'ClassNotFoundException: c',
     false,
   ],
+  [['unshare: unshare failed: Operation not permitted'], 'not permitted', false],
   [['java.io.IOException: password=hunter2'], 'password=[redacted]', false],
   [['Caused by: javax.security.auth.login.LoginException: Network is unreachable'], 'LoginException', true],
   [['Caused by: javax.security.auth.login.LoginException: no JAAS configuration section'], 'JAAS', false],

@@ -8,7 +8,7 @@ const CAUSES = [
   /^Caused by: /,
   /Unrecognized (VM )?option|^Invalid |^Improperly specified|^Error opening|Error opening log file/,
   /^(Exception in thread "main" )?([a-z]\w*\.)+[\w$]*(Exception|Error)\b/,
-  /^(curl|wget): |No such file|not found|Permission denied|Read-only file system|cannot |Exec format error|syntax error|is not set/,
+  /^(curl|wget): |No such file|not found|Permission denied|not permitted|Read-only file system|cannot |Exec format error|syntax error|is not set/,
   /\b(ERROR|FATAL|FAILED|[Ee]rror)\b/,
 ]
 const NOISE = /^\s+at |^Picked up | (INFO|WARN|DEBUG) .*Server environment/
