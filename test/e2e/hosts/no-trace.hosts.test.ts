@@ -81,7 +81,7 @@ const cases = live
 const CLIENT_HAS_GONE = /EndOfStreamException|Connection reset|Broken pipe|CancelledKeyException|EofException/
 
 /** The commands that test the paths between the members, and the documented records that this leaves in their logs. */
-const PROBING = /^(health network|roll (config|restart)|reconfig remove)$/
+const PROBING = /^(diagnose|health (check|network)|roll (config|restart)|reconfig remove)$/
 const PORT_WAS_PROBED = /reading or writing challenge|Unexpected exception in LearnerHandler|\* GOODBYE /
 /** A busy test machine causes these. */
 const OVERLOAD = /fsync-ing the write ahead log|Detected pause in JVM/
