@@ -9,7 +9,7 @@ import { judgeContainer } from '../net/platform/container-state.ts'
 import { type Inspection, inspect, needsTemporary, volumeRefusal } from '../net/platform/stopped.ts'
 import type { Executor } from '../net/remote/command.ts'
 import { call } from '../support/shell-words.ts'
-import type { Survey } from './survey/model.ts'
+import { dataPathsOf, type Survey } from './survey/model.ts'
 import { surveyHost } from './survey/survey.ts'
 
 /** Undefined unless the member is such a container, and is down. Surveys it if `known` is missing. Throws `interrupted`. */
@@ -28,9 +28,8 @@ export async function composeRemedy(
 
   const survey = known ?? (await surveyHost({ ...executor, reachesStopped: true }, { signal, port: 'any' })).survey
   if (survey === undefined) return undefined
-  const { files, dataDir, dataLogDir } = survey
-  const dataPaths = [dataDir, dataLogDir].flatMap((directory) => directory?.path ?? [])
-  return recreationAdvice(inspection, await readComposeService(inspection), { config: files.config?.path, dataPaths })
+  const paths = { config: survey.files.config?.path, dataPaths: dataPathsOf(survey) }
+  return recreationAdvice(inspection, await readComposeService(inspection), paths)
 }
 
 /**

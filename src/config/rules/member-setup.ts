@@ -1,8 +1,7 @@
 /* Lint rules about a member's own ports, directories and role. */
 
 import { posix } from 'node:path'
-import { whileStopped } from '../../support/advice.ts'
-import { isTemporary } from '../temporary-path.ts'
+import { isTemporary, PERSISTENT_DIRECTORY_REMEDY } from '../temporary-path.ts'
 import { isMembershipUnknown, ownEntries } from '../topology.ts'
 import { entryClashes, settingClashes } from './clashes.ts'
 import { filesRule, memberRule, type Rule } from './rule.ts'
@@ -101,7 +100,7 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
     cause:
       'Temporary directories are emptied at boot or after some days. In /var/log, transaction logs are mistaken for text logs and deleted.',
     evidence: 'The path.',
-    remedy: `Use a persistent directory such as /var/lib/zookeeper. ${whileStopped('move the data there')}`,
+    remedy: PERSISTENT_DIRECTORY_REMEDY,
     source: 'conf/zoo_sample.cfg',
     *check(member) {
       for (const key of ['dataDir', 'dataLogDir']) {

@@ -5,6 +5,7 @@
 
 import { parseJvmFlags } from '../../config/jvm-env.ts'
 import { HEAP_REMEDY, heapExcess } from '../../config/profiles/memory.ts'
+import { isTemporary, PERSISTENT_DIRECTORY_REMEDY } from '../../config/temporary-path.ts'
 import type { Unit } from '../../datadir/installation/record.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { type VolumeKind, volumeKindOf } from '../../hosts/survey/mounts.ts'
@@ -45,8 +46,17 @@ export function startsAtBoot({ units = [], hasUndecidedUnits, dataDir, dataLogDi
   }
 }
 
-export function bootTrialRisk(trial: Trial | undefined): Risk | undefined {
+export function bootTrialRisk(trial: Trial | undefined, dataPaths: readonly string[]): Risk | undefined {
   if (trial?.result !== 'failed') return undefined
+  const directory = dataPaths.find(isTemporary)
+  if (directory !== undefined) {
+    return {
+      answer: 'no',
+      problem: `the server loses its data and does not start if a boot empties ${directory}`,
+      remedy: PERSISTENT_DIRECTORY_REMEDY,
+      evidence: { error: trial.error, directory },
+    }
+  }
   return {
     answer: 'no',
     problem: `the server does not start after a boot has emptied /run and /tmp: ${trial.error}`,

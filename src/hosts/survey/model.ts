@@ -167,3 +167,6 @@ export interface Survey {
   readonly openJars?: readonly string[]
   readonly logging: LoggingFacts
 }
+
+export const dataPathsOf = ({ dataDir, dataLogDir }: Survey): readonly string[] =>
+  [dataDir, dataLogDir].flatMap((directory) => directory?.path ?? [])

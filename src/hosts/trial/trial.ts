@@ -11,6 +11,7 @@ import { call } from '../../support/shell-words.ts'
 import type { Texts } from '../launcher/launcher.ts'
 import { queryHost } from '../run-script.ts'
 import type { HostRoute } from '../supervisor/command.ts'
+import { dataPathsOf } from '../survey/model.ts'
 import type { NextStart } from '../survey/next-start.ts'
 import { errorIn, isExplainedByIsolation } from './failure.ts'
 import type { StartCommand } from './start-command.ts'
@@ -107,8 +108,7 @@ const DEBIAN_PID_FILE = '/var/run/zookeeper/zookeeper.pid'
 
 function dataDirectoriesOf({ survey, config }: NextStart): readonly string[] {
   const configured = ['dataDir', 'dataLogDir'].flatMap((key) => config.settings.get(key)?.value ?? [])
-  const surveyed = [survey.dataDir, survey.dataLogDir].flatMap((directory) => directory?.path ?? [])
-  return [...new Set([...surveyed, ...configured.filter((path) => path.startsWith('/'))])]
+  return [...new Set([...dataPathsOf(survey), ...configured.filter((path) => path.startsWith('/'))])]
 }
 
 function isStandalone({ ensemble: { servers }, settings }: Member): boolean {

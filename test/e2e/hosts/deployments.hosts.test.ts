@@ -18,6 +18,9 @@ const LOAD = /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|swap)/
 function trueWarnings(name: DeploymentName, args: string): readonly string[] {
   // The class path of Debian's package has no SLF4J binding, so its server logs nothing.
   if (args.startsWith('diagnose')) return name === 'debian' ? ['diagnose.not-collected'] : []
+  // Kafka's sample configuration keeps the data in /tmp.
+  if (name === 'kafka' && args.startsWith('health')) return ['health.not-enabled']
+  if (name === 'kafka' && args.startsWith('roll')) return ['roll.preflight']
   if (!args.startsWith('roll config')) return []
   return DEPLOYMENTS[name].isRewritten || name === 'official' ? ['roll.config-generated'] : []
 }
@@ -73,8 +76,9 @@ describeInFull('a deployment that zkops did not create', () => {
     test('is healthy, and so is the idle ensemble beside it', async () => {
       await quietly(prod, 'znode create /app --data busy --execute')
       // Only repeated runs show what the check itself causes.
-      for (let run = 0; run < 4; run++) await quietly(prod, 'health check')
-      const { findings } = await quietly(staging, 'health check')
+      const warnings = trueWarnings(name, 'health check')
+      for (let run = 0; run < 4; run++) await quietly(prod, 'health check', warnings)
+      const { findings } = await quietly(staging, 'health check', warnings)
       expect(findings.filter(({ code }: { code: string }) => /restarted|state-/.test(code))).toEqual([])
     })
 

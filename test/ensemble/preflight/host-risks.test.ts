@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { InstallationRecord, unitOf } from '../../../src/datadir/installation/record.ts'
 import { warningsOf } from '../../../src/ensemble/preflight/answer.ts'
-import { heapFits, startsAtBoot, volumesLast } from '../../../src/ensemble/preflight/host-risks.ts'
+import { bootTrialRisk, heapFits, startsAtBoot, volumesLast } from '../../../src/ensemble/preflight/host-risks.ts'
 import { judgeMember } from '../../../src/ensemble/preflight/judge.ts'
 import { parseSurvey } from '../../../src/hosts/survey/parse.ts'
 import { surveyedMember } from '../../helpers/builders/preflight-member.ts'
@@ -35,6 +35,15 @@ test('the start at boot is unknown without a unit, or if another unit may run th
   expect(startsAtBoot(surveyWith({ units: [] })).answer).toBe('unknown')
   const units = [unit('UnitFileState=disabled')]
   expect(startsAtBoot(surveyWith({ units, hasUndecidedUnits: true })).answer).toBe('unknown')
+})
+
+test.each([
+  ['/var/lib/zookeeper', /emptied \/run and \/tmp: mock/, /RuntimeDirectory=/],
+  ['/tmp/zookeeper', /loses its data .* \/tmp\/zookeeper$/, /^Use a persistent directory/],
+])('a start that fails after a boot gets the remedy for its data in %s', (directory, problem, remedy) => {
+  const risk = bootTrialRisk({ result: 'failed', error: 'mock' }, [directory])
+  expect(risk?.problem).toMatch(problem)
+  expect(risk?.remedy).toMatch(remedy)
 })
 
 test.each([

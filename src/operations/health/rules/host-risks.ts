@@ -22,7 +22,10 @@ function issuesOf(member: ObservedMember, verdict: RiskVerdict | undefined): rea
 function verdictCheck(question: 'boot' | 'memory', gap: Reason): Check {
   function verdictOf(member: ObservedMember, { local, nextStarts }: HealthView): RiskVerdict | undefined {
     const key = memberKey(member)
-    return (question === 'boot' && bootTrialRisk(nextStarts?.get(key)?.bootTrial)) || local.get(key)?.[question]
+    const facts = local.get(key)
+    if (question !== 'boot') return facts?.[question]
+    const dataPaths = facts?.disks.map(({ directory }) => directory) ?? []
+    return bootTrialRisk(nextStarts?.get(key)?.bootTrial, dataPaths) ?? facts?.boot
   }
   return {
     needs: allOf(
