@@ -51,6 +51,8 @@ export interface ServerProcess {
   readonly openLogs: readonly { readonly path: string; readonly isDeleted: boolean }[]
   /** It has the mount namespace of `exec`, so both see the same file at a path. */
   readonly sharesMounts: boolean
+  /** It is in a deeper pid namespace than `exec`. */
+  readonly isInContainer: boolean
 }
 
 export interface OpenedPath {

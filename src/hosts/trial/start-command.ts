@@ -84,7 +84,7 @@ async function serviceStart(
   const ofUnit = unitStart(unit, output, variables)
   if (isObstacle(ofUnit)) return ofUnit
   const unread = service.command.hasUnreadVariables ? `a variable of ${name} could not be read` : undefined
-  const startsContainer = beginsAsRoot && !survey.process!.sharesMounts
+  const startsContainer = beginsAsRoot && survey.process!.isInContainer
   const contained = startsContainer ? `${name} needs root to start a container` : undefined
   return { ...start, ...ofUnit, doubt: ofUnit.doubt ?? unread ?? contained }
 }
