@@ -5,11 +5,11 @@
 
 import { parseJvmFlags } from '../../config/jvm-env.ts'
 import { HEAP_REMEDY, heapExcess } from '../../config/profiles/memory.ts'
-import { isTemporary, PERSISTENT_DIRECTORY_REMEDY } from '../../config/temporary-path.ts'
+import { PERSISTENT_DIRECTORY_REMEDY } from '../../config/temporary-path.ts'
 import type { Unit } from '../../datadir/installation/record.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { type VolumeKind, volumeKindOf } from '../../hosts/survey/mounts.ts'
-import type { Trial } from '../../hosts/trial/trial.ts'
+import type { BootFailure } from '../../hosts/trial/examine.ts'
 import { MOUNT_NAMED_VOLUME } from '../../support/advice.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { call } from '../../support/shell-words.ts'
@@ -46,22 +46,22 @@ export function startsAtBoot({ units = [], hasUndecidedUnits, dataDir, dataLogDi
   }
 }
 
-export function bootTrialRisk(trial: Trial | undefined, dataPaths: readonly string[]): Risk | undefined {
-  if (trial?.result !== 'failed') return undefined
-  const directory = dataPaths.find(isTemporary)
+export function bootFailureRisk(failure: BootFailure | undefined): Risk | undefined {
+  if (failure === undefined) return undefined
+  const { error, temporaryData: directory } = failure
   if (directory !== undefined) {
     return {
       answer: 'no',
       problem: `the server loses its data and does not start if a boot empties ${directory}`,
       remedy: PERSISTENT_DIRECTORY_REMEDY,
-      evidence: { error: trial.error, directory },
+      evidence: { error, directory },
     }
   }
   return {
     answer: 'no',
-    problem: `the server does not start after a boot has emptied /run and /tmp: ${trial.error}`,
+    problem: `the server does not start after a boot has emptied /run and /tmp: ${error}`,
     remedy: 'Let systemd create what it needs, with RuntimeDirectory= in its unit or a rule in /etc/tmpfiles.d.',
-    evidence: { error: trial.error },
+    evidence: { error },
   }
 }
 

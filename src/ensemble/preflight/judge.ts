@@ -3,7 +3,7 @@
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { MAX_HEAP } from '../../hosts/launcher/flags.ts'
-import { dataPathsOf, type Survey } from '../../hosts/survey/model.ts'
+import type { Survey } from '../../hosts/survey/model.ts'
 import { isUnknownStart, type NextStart, nextStartOf, type UnknownStart } from '../../hosts/survey/next-start.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
@@ -28,7 +28,7 @@ import { type DataEvidence, hasData, roleOf } from './data.ts'
 import { judgeDataDirectory } from './data-directory.ts'
 import { judgeDataFiles } from './data-files.ts'
 import { judgeDisks } from './disks.ts'
-import { bootTrialRisk, heapFits, type RiskVerdict, startsAtBoot, volumesLast } from './host-risks.ts'
+import { bootFailureRisk, heapFits, type RiskVerdict, startsAtBoot, volumesLast } from './host-risks.ts'
 import { judgeLauncher, type LauncherEvidence } from './launcher.ts'
 import { judgeMembership } from './membership.ts'
 import { judgePodStart } from './pod.ts'
@@ -149,7 +149,7 @@ function checkHost({ evidence, next }: ExaminedMember): CheckResults {
       return passIfExamined([{ subject: 'its host' }], warning)
     })
   const results = new Map<Question, Outcome>([
-    ['boot', ask((survey) => bootTrialRisk(evidence.bootTrial, dataPathsOf(survey)) ?? startsAtBoot(survey))],
+    ['boot', ask((survey) => bootFailureRisk(evidence.bootFailure) ?? startsAtBoot(survey))],
     ['volume', ask(volumesLast)],
   ])
   // A roll that sets the heap judges the new size itself.

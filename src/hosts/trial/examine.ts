@@ -1,5 +1,6 @@
 /* Gathers the evidence about a running server's next start that a survey does not have. */
 
+import { isTemporary } from '../../config/temporary-path.ts'
 import { runWithin } from '../../net/platform/ask.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { type PodStart, readPodStart } from '../../net/platform/pod-start.ts'
@@ -10,10 +11,16 @@ import { flagChanges } from '../launcher/flag-changes.ts'
 import { isObstacle, NO_EDITS, type Obstacle, type Texts } from '../launcher/launcher.ts'
 import { type NextCommand, nextCommandOf } from '../launcher/next-command.ts'
 import { type Subject, surveySubject } from '../supervisor/subject.ts'
-import type { Survey } from '../survey/model.ts'
+import { dataPathsOf, type Survey } from '../survey/model.ts'
 import { isUnknownStart, nextStartOf } from '../survey/next-start.ts'
 import { startCommandOf } from './start-command.ts'
 import { runTrial, type Trial } from './trial.ts'
+
+export interface BootFailure {
+  readonly error: string
+  /** The data directory that the boot empties, if any. */
+  readonly temporaryData: string | undefined
+}
 
 export interface StartProbes {
   /** The command line of the next start, or why it is unknown. */
@@ -21,7 +28,7 @@ export interface StartProbes {
   /** Present if an input has changed or is about to. */
   readonly trial?: Trial | undefined
   /** Present if the start fails only once a boot has emptied /run and /tmp. */
-  readonly bootTrial?: Trial | undefined
+  readonly bootFailure?: BootFailure | undefined
   /** systemd has not loaded the present files of the unit, so the trial has not used them. */
   readonly needsReload?: boolean | undefined
   /** Present for a pod. */
@@ -87,19 +94,20 @@ async function trials(
   if (isObstacle(start)) return isDue ? { trial: { result: 'unknown', why: start } } : {}
   const tryStart = (isAfterBoot: boolean) => runTrial({ start, next, planned, isAfterBoot }, subject, signal)
   const trial = isDue ? await tryStart(false) : undefined
-  const bootTrial = isBootDue && !start.beginsAsRoot ? await failureAtBoot(tryStart, trial) : undefined
-  return { trial, bootTrial, needsReload: start.needsReload }
+  const error = isBootDue && !start.beginsAsRoot ? await errorAtBoot(tryStart, trial) : undefined
+  const bootFailure = error === undefined ? undefined : { error, temporaryData: dataPathsOf(survey).find(isTemporary) }
+  return { trial, bootFailure, needsReload: start.needsReload }
 }
 
 /** A failure says something about the boot only if an ordinary start works. */
-async function failureAtBoot(
+async function errorAtBoot(
   tryStart: (isAfterBoot: boolean) => Promise<Trial>,
   ordinary: Trial | undefined,
-): Promise<Trial | undefined> {
+): Promise<string | undefined> {
   if (ordinary !== undefined && ordinary.result !== 'started') return undefined
   const afterBoot = await tryStart(true)
   if (afterBoot.result !== 'failed') return undefined
-  return (ordinary ?? (await tryStart(false))).result === 'started' ? afterBoot : undefined
+  return (ordinary ?? (await tryStart(false))).result === 'started' ? afterBoot.error : undefined
 }
 
 const NEEDS_ROOT = 'a trial start needs root'

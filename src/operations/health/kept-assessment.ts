@@ -34,13 +34,13 @@ export function keptAssessment(member: Member, { effort, before }: StartOptions)
 /** Undefined unless the result may be kept. */
 export function assessmentOf(
   member: Member,
-  { answers, pending, bootTrial }: MemberStart,
+  { answers, pending, bootFailure }: MemberStart,
   isUnfinished: boolean,
 ): StoredAssessment | undefined {
   const hasFault = answers.some((one) =>
     one.answer === 'no' ? one.fault !== 'jvm-flags' : 'inputs' in one || 'hasFailed' in one || one.question === 'paths',
   )
-  if (hasFault || bootTrial?.result === 'failed') return undefined
+  if (hasFault || bootFailure !== undefined) return undefined
   const [proof] = answers.flatMap((one) => (one.answer === 'yes' && one.proof) || [])
   return { at: new Date().toISOString(), inputs: fingerprintOf(member), proof, pending, isUnfinished }
 }

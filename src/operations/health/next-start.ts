@@ -13,8 +13,7 @@ import type { StoredAssessment, StoredRun } from '../../ensemble/state/state.ts'
 import { isServing } from '../../ensemble/stop/forced-snapshot.ts'
 import type { Survey } from '../../hosts/survey/model.ts'
 import { isUnknownStart } from '../../hosts/survey/next-start.ts'
-import type { StartProbes } from '../../hosts/trial/examine.ts'
-import type { Trial } from '../../hosts/trial/trial.ts'
+import type { BootFailure, StartProbes } from '../../hosts/trial/examine.ts'
 import type { PodReport } from '../../net/platform/pod-reports.ts'
 import type { Replay } from '../preflight/replay.ts'
 import { assessmentOf, isScheduled, keptAssessment } from './kept-assessment.ts'
@@ -33,7 +32,7 @@ export interface StartOptions {
 export interface MemberStart {
   readonly answers: readonly Answer[]
   readonly pending: readonly PendingChange[]
-  readonly bootTrial?: Trial | undefined
+  readonly bootFailure?: BootFailure | undefined
   /** The logs that its start replays are not intact. */
   readonly hasDamagedLogs?: boolean
   /** What the next run may reuse. Only a result without a fault is kept, so a corrected one ends at once. */
@@ -97,7 +96,7 @@ export async function nextStartsOf(
     // The revision of a pod is read in every run.
     const keptPending = member.pod === undefined ? kept?.pending : undefined
     const pending = keptPending ?? (isUnknownStart(next) ? [] : pendingLaunch(member, next))
-    const start = { answers, pending, bootTrial: member.bootTrial, hasDamagedLogs: member.loaded !== undefined }
+    const start = { answers, pending, bootFailure: member.bootFailure, hasDamagedLogs: member.loaded !== undefined }
     if (!isThorough || !member.hasRelease) return { ...start, assessment: kept }
     // A new fault ends what was kept.
     const assessment = assessmentOf(member, start, isUnfinished)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { InstallationRecord, unitOf } from '../../../src/datadir/installation/record.ts'
 import { warningsOf } from '../../../src/ensemble/preflight/answer.ts'
-import { bootTrialRisk, heapFits, startsAtBoot, volumesLast } from '../../../src/ensemble/preflight/host-risks.ts'
+import { bootFailureRisk, heapFits, startsAtBoot, volumesLast } from '../../../src/ensemble/preflight/host-risks.ts'
 import { judgeMember } from '../../../src/ensemble/preflight/judge.ts'
 import { parseSurvey } from '../../../src/hosts/survey/parse.ts'
 import { surveyedMember } from '../../helpers/builders/preflight-member.ts'
@@ -38,10 +38,10 @@ test('the start at boot is unknown without a unit, or if another unit may run th
 })
 
 test.each([
-  ['/var/lib/zookeeper', /emptied \/run and \/tmp: mock/, /RuntimeDirectory=/],
+  [undefined, /emptied \/run and \/tmp: mock/, /RuntimeDirectory=/],
   ['/tmp/zookeeper', /loses its data .* \/tmp\/zookeeper$/, /^Use a persistent directory/],
-])('a start that fails after a boot gets the remedy for its data in %s', (directory, problem, remedy) => {
-  const risk = bootTrialRisk({ result: 'failed', error: 'mock' }, [directory])
+])('a start that fails after a boot gets the remedy for its temporary data: %s', (temporaryData, problem, remedy) => {
+  const risk = bootFailureRisk({ error: 'mock', temporaryData })
   expect(risk?.problem).toMatch(problem)
   expect(risk?.remedy).toMatch(remedy)
 })

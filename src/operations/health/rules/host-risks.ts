@@ -2,7 +2,7 @@
 
 import { HEAP_REMEDY } from '../../../config/profiles/memory.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
-import { bootTrialRisk, type RiskVerdict, VOLUME_RISKS, volumeRisk } from '../../../ensemble/preflight/host-risks.ts'
+import { bootFailureRisk, type RiskVerdict, VOLUME_RISKS, volumeRisk } from '../../../ensemble/preflight/host-risks.ts'
 import type { VolumeKind } from '../../../hosts/survey/mounts.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { allOf, hostSurvey, memberNeed, onHost } from '../coverage.ts'
@@ -24,8 +24,7 @@ function verdictCheck(question: 'boot' | 'memory', gap: Reason): Check {
     const key = memberKey(member)
     const facts = local.get(key)
     if (question !== 'boot') return facts?.[question]
-    const dataPaths = facts?.disks.map(({ directory }) => directory) ?? []
-    return bootTrialRisk(nextStarts?.get(key)?.bootTrial, dataPaths) ?? facts?.boot
+    return bootFailureRisk(nextStarts?.get(key)?.bootFailure) ?? facts?.boot
   }
   return {
     needs: allOf(
