@@ -140,9 +140,24 @@ export class StreamWriter extends ByteWriter {
   }
 }
 
-export function groupEncoder(write: WriteBytes): EncodeGroup {
+/**
+ * The libraries allocate two buffers for each page. Each call frees those of the previous page, which is written by
+ * then, because the garbage collector would let dozens of megabytes of them accumulate.
+ */
+function pageCompressor(): Compress {
   // Snappy in WebAssembly is four times as fast as the codec of hyparquet-writer.
   const compress = snappyCompressor()
+  let previousPage: readonly Uint8Array[] = []
+  return (bytes) => {
+    for (const { buffer } of previousPage) (buffer as ArrayBuffer).transfer(0)
+    const compressed = compress(bytes)
+    previousPage = [bytes, compressed]
+    return compressed
+  }
+}
+
+export function groupEncoder(write: WriteBytes): EncodeGroup {
+  const compress = pageCompressor()
   const output = new StreamWriter(write)
   return ({ rows, chunks }, offset) => {
     output.offset = offset
