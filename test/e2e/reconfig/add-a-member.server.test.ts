@@ -92,9 +92,8 @@ test.runIf(FULL)('the manual steps enable reconfig', async () => {
   await using deployment = await startDeployment({ zookeeper: '3.8.6' })
   const { run, guide } = guideRunner(deployment)
   await run(guide('(umask'))
-  const result = JSON.parse(
-    await run(`zkops reconfig enable --connect ${deployment.member(1).connect} ${LOGIN} --json`, 5),
-  )
+  const enable = `zkops reconfig enable --connect ${deployment.member(1).connect} ${LOGIN} --json`
+  const result = JSON.parse(await run(`${enable} 2>/dev/null`, 5))
   await expectValid('reconfig-enable', result)
   const steps = result.manual as { server: number; instruction: string; lines: string[] }[]
   const edits = steps.filter(({ lines }) => lines.length > 0)
@@ -191,8 +190,7 @@ test.runIf(FULL)('undo commands for files, and resume and abort after a stopped 
 
   const follower = (await deployment.mode(1)) === 'follower' ? 1 : 2
   const remove = `touch blocked; zkops reconfig remove ${follower} --stop --accept two-voters ${LOGIN} --execute`
-  const printed = (output, verb) =>
-    `${new RegExp(`zkops reconfig ${verb}.*?super\\.password`).exec(output)[0]} --execute`
+  const printed = (output, verb) => new RegExp(`zkops reconfig ${verb}.*?super\\.password`).exec(output)[0]
 
   const aborted = await run(remove, 6)
   await run(printed(aborted, 'abort'))
@@ -201,7 +199,7 @@ test.runIf(FULL)('undo commands for files, and resume and abort after a stopped 
   await undo(aborted)
   expect(await voters()).toEqual([1, 2, 3])
 
-  await run(`rm blocked && ${printed(await run(remove, 6), 'resume')}`)
+  await run(`rm blocked && ${printed(await run(remove, 6), 'resume')} --execute`)
   expect(await voters()).toEqual([1, 2, 3].filter((id) => id !== follower))
   expect(await deployment.mode(follower)).toBeUndefined()
 })
