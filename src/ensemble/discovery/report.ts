@@ -15,12 +15,14 @@
  *   unmounted                  it has none, and its volume is not mounted
  *   anchor PID                 the server beside whose zoo.cfg nearby.sh has found it
  */
+
 import { isIP } from 'node:net'
 import { posix } from 'node:path'
 import { buildMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { type Member, settingsOf } from '../../config/member.ts'
 import { flagsOfCommand, systemProperties } from '../../hosts/survey/flags.ts'
+import { pidLevels } from '../../hosts/survey/process.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import { unbracketed } from '../../support/host-port.ts'
 import { downUnitsIn, showsStoppedUnit } from './down-units.ts'
@@ -227,11 +229,10 @@ const SHORT_ID_LENGTH = 12
 
 /**
  * A process is in a container if its control groups have a container id that those of the script lack, or if it is in a
- * deeper pid namespace: `NSpid: 4211 1` lists one pid for each level. The mount namespace is no sign, because a unit
- * with PrivateTmp has its own too. Capitals in the result are placeholders for the user to fill in.
+ * deeper pid namespace. The mount namespace is no sign, because a unit with PrivateTmp has its own too. Capitals in
+ * the result are placeholders for the user to fill in.
  */
 function containerOf(placement: string, ownPlacement: string): string | undefined {
-  const pidLevels = (text: string): number => /^NSpid:.*/m.exec(text)?.[0].match(/\d+/g)?.length ?? 1
   const id = placement.match(CONTAINER_ID)?.findLast((candidate) => !ownPlacement.includes(candidate))
   if (id === undefined && pidLevels(placement) <= pidLevels(ownPlacement)) return undefined
   if (id === undefined) return 'docker://NAME'

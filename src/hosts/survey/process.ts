@@ -17,8 +17,8 @@ export function stateOf(process: string, stat: string): ProcessState {
 
 const ARGUMENT_OF_MAIN_CLASS = /^org\.apache\.zookeeper\.server\..*Main\n(.+)/m
 
-/** The line has one pid for each level of namespaces. */
-const NESTED_PID = /^NSpid:\s+\d+[ \t]+\d/m
+/** Counts the nested pid namespaces in /proc/PID/status: `NSpid: 4211 1` lists one pid for each. */
+export const pidLevels = (status: string): number => /^NSpid:.*/m.exec(status)?.[0].match(/\d+/g)?.length ?? 1
 
 /** A descriptor and its target, such as "45 /data/version-2/log.100000001 (deleted)". */
 const OPEN_LOG_LINE = /^\d+ (\/.*\/log\.[0-9a-f]+)( \(deleted\))?$/gm
@@ -54,7 +54,7 @@ export function processOf({ detail, text }: SectionReader): ServerProcess | unde
       isDeleted: deleted !== undefined,
     })),
     sharesMounts: detail('namespace') === 'shared',
-    isInContainer: NESTED_PID.test(text('status')),
+    isInContainer: pidLevels(text('status')) > 1,
     javaVersion: javaVersionIn(text('java')),
   }
 }
