@@ -1,6 +1,6 @@
 /* A worker thread that runs one function. It loads no module, so it starts quickly and needs little memory. */
 import type { Worker } from 'node:worker_threads'
-import { textOrEmptySync } from './text-or-empty.ts'
+import { isAddressSpaceLimited } from './address-space.ts'
 
 /**
  * Returns the function that handles each job. It is sent to the thread as source text, so it may refer only to its
@@ -16,8 +16,7 @@ function buffersOf(message: object): ArrayBuffer[] {
 
 /** Returns 1 under a limit on address space, where a worker that cannot reserve its heap aborts the process. */
 export function coreCount(): number {
-  const isLimited = /^Max address space +\d/m.test(textOrEmptySync('/proc/self/limits'))
-  return isLimited ? 1 : process.getBuiltinModule('node:os').availableParallelism()
+  return isAddressSpaceLimited() ? 1 : process.getBuiltinModule('node:os').availableParallelism()
 }
 
 export class Thread<Job extends object, Result extends object> {

@@ -12,10 +12,27 @@ const SERVER = join(FIXTURES, '3.9.5/snappy')
 const SNAPSHOTS = join(FIXTURES, '3.9.5/standalone/data/version-2')
 const GIGABYTES = [4, 8, 12]
 
-function limited(gigabytes: number, args: readonly string[], cwd?: string) {
+function limitedNode(gigabytes: number, args: readonly string[], cwd?: string) {
   const command = `ulimit -v ${gigabytes}000000 && exec "$@"`
-  return run('sh', ['-c', command, 'sh', process.execPath, BIN, ...args], cwd === undefined ? {} : { cwd })
+  return run('sh', ['-c', command, 'sh', process.execPath, ...args], cwd === undefined ? {} : { cwd })
 }
+
+const limited = (gigabytes: number, args: readonly string[], cwd?: string) =>
+  limitedNode(gigabytes, [BIN, ...args], cwd)
+
+test('a kernel that could take almost all of the remaining address space leaves some', async () => {
+  const script = `
+    import { readFileSync } from 'node:fs'
+    import { instantiate } from './src/formats/kernel/webassembly.ts'
+    import { WASM_BASE64 } from './src/tree/kernel/wasm.ts'
+    const usedKib = /VmSize:\\s+(\\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))[1]
+    // V8 reserves whole gigabytes.
+    const filler = new ArrayBuffer((12_000_000 - usedKib) * 1024 - (1300 << 20))
+    const kernel = instantiate(WASM_BASE64)
+    console.log([filler, kernel, new ArrayBuffer(400 << 20)].length)`
+  const { stdout, stderr } = await limitedNode(12, ['--input-type=module', '--eval', script], process.cwd())
+  expect(stdout, stderr).toBe('3\n')
+})
 
 /** One command for each kernel. */
 const COMMANDS = [

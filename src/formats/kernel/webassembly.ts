@@ -1,3 +1,4 @@
+import { leavingHeadroom } from '../../support/address-space.ts'
 import { attemptUnless, ZkopsError } from '../../support/errors.ts'
 
 /** The part of the API that is used. TypeScript declares WebAssembly only in its DOM library. */
@@ -42,7 +43,7 @@ export function compile(base64: string): object {
 export function instantiate<Exports>(base64: string, imports: Readonly<Record<string, object>> = {}): Exports {
   const module = compile(base64)
   const { Instance } = api()
-  const instance = attemptUnless(RangeError, () => new Instance(module, imports))
+  const instance = leavingHeadroom(() => attemptUnless(RangeError, () => new Instance(module, imports)))
   if (instance === undefined) throw noKernelMemory()
   return instance.exports as Exports
 }
