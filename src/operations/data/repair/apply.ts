@@ -15,7 +15,7 @@ import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { hex64 } from '../../../support/bigint.ts'
-import { type Applied, LOSES_NOTHING, throwIfRefused } from '../../../support/change.ts'
+import { type Applied, type Check, LOSES_NOTHING, throwIfRefused } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { removeTree, rmdir } from '../../../support/owner/fs.ts'
 import { highestIntactZxid } from '../doctor/checks/log-chain.ts'
@@ -120,13 +120,18 @@ function whyRepairFails(
 /** Applies the remaining steps of a bundle and verifies the result. */
 export async function finishBundle(bundle: Bundle, reaches: bigint | null, options: ApplyOptions): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
-  // The peers of a remote member may be temporary copies, which no printed command could name, so they are omitted.
-  const examination = await examine(options.remote === undefined ? options : { ...options, peers: [] })
-  options.onExamined?.(examination, reaches)
   return {
     stepsDone,
-    verified: startChecks(examination.result, reaches),
+    verified: await verifyStart(reaches, options),
     journal: bundle.directory,
     undo: undoCommand(bundle),
   }
+}
+
+/** Runs the doctor on the repaired files. */
+export async function verifyStart(reaches: bigint | null, options: ApplyOptions): Promise<readonly Check[]> {
+  // The peers of a remote member may be temporary copies, which no printed command could name, so they are omitted.
+  const examination = await examine(options.remote === undefined ? options : { ...options, peers: [] })
+  options.onExamined?.(examination, reaches)
+  return startChecks(examination.result, reaches)
 }

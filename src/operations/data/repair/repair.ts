@@ -16,14 +16,14 @@ import { blankError, isBlank } from '../../../datadir/resolve/blank.ts'
 import { unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { findServerPaths } from '../../../datadir/startup/server-paths.ts'
 import type { FoundTarget } from '../../../ensemble/inventory/target.ts'
-import { emptyPlan, idleChange, type Plan, refusal, refusedChange } from '../../../support/change.ts'
+import { type Check, emptyPlan, idleChange, type Plan, refusal, refusedChange } from '../../../support/change.ts'
 import { type Finding, makeFinding } from '../../../support/finding.ts'
 import { isHarmless } from '../doctor/checks/harmless.ts'
 import { type DoctorResult, remainingError, withPorts } from '../doctor/doctor.ts'
 import { type Examination, examine, withLogDir } from '../doctor/examine.ts'
 import type { Proposal, RepairOperation } from '../doctor/remedies/remedy.ts'
 import { planEpochRepair, type RunningMembers } from '../epoch/repair.ts'
-import { type ApplyOptions, locationOf } from './apply.ts'
+import { type ApplyOptions, locationOf, verifyStart } from './apply.ts'
 import { choose, truncationInPlaceOf } from './choose.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 import { planOperation } from './plan-operation.ts'
@@ -112,14 +112,30 @@ async function planRemedy(
     const consent = { acceptLoss, running, command: commandOf(proposal, options) }
     // With --member, the repair works on a local copy of the member's files.
     const copy = options.remote === undefined ? undefined : location
-    return planEpochRepair({ ...work, ...consent, directories, logDirs, copy, firstOnly: true })
+    const change = await planEpochRepair({ ...work, ...consent, directories, logDirs, copy, firstOnly: true })
+    return withStartVerified(change, options)
   }
   if (operation.kind === 'seed') {
     const { zookeeper } = operation
-    return planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
+    const change = await planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
+    return withStartVerified(change, options)
   }
   const repairPlan = await planOperation(operation, examination, work, options)
   return planWithConsent(proposal, repairPlan, examination, options, { ...work, runLocked })
+}
+
+/** The change verifies only its own files, but a repair succeeds only if no other fault remains. */
+function withStartVerified(change: OfflineChange, options: RepairOptions): OfflineChange {
+  return {
+    ...change,
+    async apply() {
+      const applied = await change.apply()
+      const startChecks = await verifyStart(null, options)
+      const isSuperseded = ({ check, ok }: Check): boolean =>
+        ok === true && startChecks.some((startCheck) => startCheck.check === check)
+      return { ...applied, verified: [...applied.verified.filter((check) => !isSuperseded(check)), ...startChecks] }
+    },
+  }
 }
 
 async function queryRunningMembers(
