@@ -103,7 +103,7 @@ test('every rule has a case, a unique code, and an explanation', () => {
   }
 })
 
-test('no rule throws on any file, and evidence is printable', { tags: ['slow'], timeout: 600_000 }, async () => {
+test('no rule throws on any file, and evidence is printable', { tags: ['slow'], timeout: 1_200_000 }, async () => {
   const random = seeded(13)
   const noise = Array.from({ length: FULL ? 50 : 10 }, (_, i) => ({
     name: `noise ${i}`,

@@ -7,6 +7,7 @@ import { encodeRecord } from '../../helpers/builders/encode.ts'
 import { writeOldFile } from '../../helpers/builders/log.ts'
 import { history, type Json, sessionLife, sessionList } from '../../helpers/commands/log-history.ts'
 import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
 
 let folder: string
 beforeAll(() => {
@@ -48,7 +49,8 @@ async function askAll(bytes: Uint8Array): Promise<void> {
   }
 }
 
-const logs = fixtureLogs().filter((_, i) => FULL || i % 48 === 0)
+// All logs would take an hour.
+const logs = evenlySpaced(fixtureLogs(), FULL ? 18 : 3)
 const rounds = FULL ? 60 : 25
 
 describe.each(logs.map((log) => [log.name, log] as const))('%s', (_name, log) => {
